@@ -21,7 +21,7 @@ export interface Router<Run = AmbientRun> {
    */
   current(): Run | undefined;
   /** Runs the callback inside the sandbox. All asynchronous work that it starts stays there too. */
-  enter<T>(run: Run, act: () => T): T;
+  enter<T>(run: Run, callback: () => T): T;
   /** Wraps the timers again before each turn of a run, as a test runner may have replaced them. */
   refresh(): void;
 }

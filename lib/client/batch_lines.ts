@@ -56,7 +56,10 @@ export function replyReader(
   let unfinished: Uint8Array[] = [];
   return (piece) => {
     const end = piece.lastIndexOf(NEWLINE);
-    if (end === -1) return void unfinished.push(piece);
+    if (end === -1) {
+      unfinished.push(piece);
+      return;
+    }
     const text = decoder.decode(joinedBytes([...unfinished, piece.subarray(0, end)]));
     unfinished = [piece.subarray(end + 1)];
     for (const line of text.split("\n")) {
@@ -78,9 +81,11 @@ function fieldsIn(line: string): Record<string, unknown> {
 }
 
 function replyOf(status: number, line: Record<string, unknown>): Reply {
-  const get = (name: string): string | null =>
-    name === "content-type"
-      ? status < 400 ? "application/json" : "application/problem+json"
-      : line[FIELDS_OF_HEADERS[name] ?? name]?.toString() ?? null;
+  const get = (name: string): string | null => {
+    if (name === "content-type") {
+      return status < 400 ? "application/json" : "application/problem+json";
+    }
+    return line[FIELDS_OF_HEADERS[name] ?? name]?.toString() ?? null;
+  };
   return { status, headers: { get }, bytes: NO_BYTES, line };
 }

@@ -8,7 +8,7 @@ import { type AmbientRun, BUILT_IN, routerOf } from "./ambient.ts";
 import { Deadline, TIMING, type Timing } from "./deadline.ts";
 import { type Asked, Dispatcher } from "./dispatcher.ts";
 import { type ClientHost, realHost } from "./host.ts";
-import { readToken, type Transport, wrongHeader } from "./http.ts";
+import { readToken, type Transport, whyHeaderInvalid } from "./http.ts";
 import { type KeyMethod, pathOf } from "./key_path.ts";
 import { type KeysOptions, listKeys } from "./listing.ts";
 import type {
@@ -26,15 +26,15 @@ import {
   type DeleteResult,
   failure,
   type GetResult,
-  markedLike,
   type PutResult,
   type RangeLost,
   readGetAnswer,
   readPutAnswer,
   refused,
   type ResolvedGetResult,
+  withRangeLostOf,
 } from "./results.ts";
-import { OF_CALL, OF_CLIENT, warnOfUnknown } from "./unknown_options.ts";
+import { CALL_OPTIONS, CLIENT_OPTIONS, warnOfUnknown } from "./unknown_options.ts";
 import { encoded, type NewValue, readable, type Sibling, type StoredValue } from "./values.ts";
 
 export type {
@@ -127,7 +127,7 @@ export class DynamoClient<Given extends "resolve" = never> {
     this.own = sessionOf(options, (options as AllOptions)[INTERNAL]?.host);
     Object.defineProperty(this, TIMING, { get: () => this.session.timing, enumerable: true });
     // Inside a simulated run, the client's first call warns of unknown options instead.
-    if (!routerOf()?.current()) warnOfUnknown(this.own.timing.host, options, OF_CLIENT);
+    if (!routerOf()?.current()) warnOfUnknown(this.own.timing.host, options, CLIENT_OPTIONS);
   }
 
   private get session(): Session {
@@ -138,11 +138,9 @@ export class DynamoClient<Given extends "resolve" = never> {
     let session = sessions.get(run);
     if (session === undefined) {
       const isRouted = !options.fetch;
-      sessions.set(
-        run,
-        session = sessionOf(options, isRouted ? run.newClientHost(host) : undefined),
-      );
-      warnOfUnknown(session.timing.host, options, OF_CLIENT);
+      session = sessionOf(options, isRouted ? run.newClientHost(host) : undefined);
+      sessions.set(run, session);
+      warnOfUnknown(session.timing.host, options, CLIENT_OPTIONS);
     }
     return session;
   }
@@ -209,11 +207,14 @@ export class DynamoClient<Given extends "resolve" = never> {
     const changed = await deadline.wait("the change", change(read.found ? read : null));
     if ("error" in changed) return failure(changed, [read.node]);
     if (changed.value === null) {
-      return markedLike(read, { outcome: "ok", unchanged: true } as const);
+      return withRangeLostOf(read, { outcome: "ok", unchanged: true } as const);
     }
     const body = await encoded(changed.value, "the result of a change", options.contentType);
     const { context } = read;
-    return markedLike(read, await this.write("PUT", key, body, { ...options, context }, deadline));
+    return withRangeLostOf(
+      read,
+      await this.write("PUT", key, body, { ...options, context }, deadline),
+    );
   }
 
   /**
@@ -236,7 +237,7 @@ export class DynamoClient<Given extends "resolve" = never> {
 
   private begin(options: GetOptions & PutOptions): Deadline {
     const { timing } = this.session;
-    warnOfUnknown(timing.host, options, OF_CALL);
+    warnOfUnknown(timing.host, options, CALL_OPTIONS);
     return new Deadline(timing, options);
   }
 
@@ -318,7 +319,7 @@ export class DynamoClient<Given extends "resolve" = never> {
   ): Promise<Asked> {
     const path = pathOf(method, key, options);
     if (path.wrong !== undefined) return await neverSent(path.wrong, deadline);
-    const wrong = wrongHeader(headers);
+    const wrong = whyHeaderInvalid(headers);
     if (wrong !== null) return await neverSent(wrong, deadline);
     const mayRepeat = method === "GET" || options.isIdempotent === true;
     const request = { method, key, path: path.path, headers, body, secret: this.token, mayRepeat };
@@ -330,12 +331,12 @@ export class DynamoClient<Given extends "resolve" = never> {
    */
   private remember(key: string, context: ContextToken | null): void {
     const { contexts } = this.session;
-    const most = this.options.rememberContexts ?? 0;
+    const max = this.options.rememberContexts ?? 0;
     // Delete and insert again, so that the map stays ordered by last use.
     contexts.delete(key);
-    if (most === 0 || context === null) return;
+    if (max === 0 || context === null) return;
     contexts.set(key, context);
-    if (contexts.size > most) {
+    if (contexts.size > max) {
       const oldest = contexts.keys().next().value;
       if (oldest !== undefined) contexts.delete(oldest);
     }

@@ -28,7 +28,8 @@ export const COUNTER: Mergeable<CounterState> = {
   }),
   fieldsOf: ({ up, down }) => ({ up: pairsOf(up), down: pairsOf(down) }),
   stateOf(fields) {
-    const [up, down] = [countsOf(fields["up"]), countsOf(fields["down"])];
+    const up = countsOf(fields["up"]);
+    const down = countsOf(fields["down"]);
     return up === null || down === null ? null : { up, down };
   },
 };

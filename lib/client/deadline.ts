@@ -50,7 +50,7 @@ export class Deadline {
   wait<T>(
     what: string,
     work: T | PromiseLike<T>,
-    mostMs = this.leftMs,
+    limitMs = this.leftMs,
     isPause = false,
   ): Promise<{ readonly value: T } | Refusal> {
     const { host, signal } = this;
@@ -61,10 +61,10 @@ export class Deadline {
       abort = () => resolve(refused("aborted", `the caller aborted the wait for ${what}`, true));
       if (signal?.aborted) return abort();
       signal?.addEventListener("abort", abort);
-      if (mostMs === Infinity) return;
+      if (limitMs === Infinity) return;
       const late = () =>
         resolve(refused("timed-out", `the time ran out waiting for ${what}`, true));
-      cancel = host.after(Math.max(0, mostMs), late, !isPause);
+      cancel = host.after(Math.max(0, limitMs), late, !isPause);
     }).finally(() => {
       cancel();
       signal?.removeEventListener("abort", abort);

@@ -95,7 +95,7 @@ export class Dispatcher {
     let hasBusyNode = false;
     let mayHaveArrived = false;
     let refusal = NOT_ASKED;
-    for (let node; (node = queue.shift()) !== undefined;) {
+    for (let node = queue.shift(); node !== undefined; node = queue.shift()) {
       // Prefer retrying a node that is merely busy to asking a silent one, which may be frozen.
       if (hasBusyNode && this.selection.isSilent(node)) continue;
       const pauseMs = (dueMs.get(node) ?? -Infinity) - host.nowMs();
@@ -134,7 +134,8 @@ export class Dispatcher {
       const untilMs = host.nowMs() + retryAfterMs(reply);
       if (code === "not-ready") this.selection.postpone(node, untilMs);
       hasBusyNode ||= !isStopping(reply);
-      if (++busyAnswers > RETRIES_MAX) break;
+      busyAnswers++;
+      if (busyAnswers > RETRIES_MAX) break;
       dueMs.set(node, untilMs + random.float() * JITTER_MS * busyAnswers);
       queue.push(node);
     }
@@ -170,7 +171,8 @@ export class Dispatcher {
   private multiplexerOf(node: string): Multiplexer {
     let found = this.multiplexers.get(node);
     if (found === undefined) {
-      this.multiplexers.set(node, found = new Multiplexer(this.options.host, node));
+      found = new Multiplexer(this.options.host, node);
+      this.multiplexers.set(node, found);
     }
     return found;
   }
@@ -221,9 +223,10 @@ export class Dispatcher {
 function isServed(method: string, reply: Reply): boolean {
   if (reply.status === 200) return true;
   if (method !== "GET") return false;
+  if (reply.status === 300) return true;
   // A 404 counts only if it is a node's: a proxy without a route answers 404 too.
-  return reply.status === 300 || reply.status === 404 &&
-      (reply.headers.get("x-dynamo-context") !== null || refusalOf(reply).error.code === "absent");
+  return reply.status === 404 &&
+    (reply.headers.get("x-dynamo-context") !== null || refusalOf(reply).error.code === "absent");
 }
 
 function isStopping({ headers }: Reply): boolean {

@@ -22,7 +22,7 @@ export interface ClientHost {
    * Starts a timer, and returns a function that cancels it. `isDeadline` is true if the timer only
    * limits another wait, which lets a simulated run see that the program is otherwise idle.
    */
-  after(ms: number, act: () => void, isLimit?: boolean): () => void;
+  after(ms: number, callback: () => void, isDeadline?: boolean): () => void;
   /** Sends one request, within `request.timeoutMs` and `request.signal`. Failures are returned. */
   send(request: NodeRequest): Promise<{ readonly reply: Reply } | Refusal>;
   /** Returns an id that no other writer of a set or counter has. */

@@ -76,7 +76,11 @@ export function fetchTransport(fetch: Fetch): Transport<WholeReply> {
 async function readPieces(response: Response, onPiece: (piece: Uint8Array) => void): Promise<void> {
   const reader = response.body?.getReader?.();
   if (reader === undefined) return onPiece(new Uint8Array(await response.arrayBuffer()));
-  for (let next; !(next = await reader.read()).done;) onPiece(next.value);
+  for (;;) {
+    const { done, value } = await reader.read();
+    if (done) return;
+    onPiece(value);
+  }
 }
 
 /** Like {@link attemptHttp}, but returns the answer as plain data instead of a `Response`. */
@@ -87,7 +91,7 @@ export function exchange<R extends Reply>(
   const { url, timeoutMs, signal } = request;
   return new Promise((resolve) => {
     if (signal?.aborted) return resolve(aborted(false));
-    const wrong = wrongUrl(url) ?? wrongHeader(request.headers);
+    const wrong = whyUrlInvalid(url) ?? whyHeaderInvalid(request.headers);
     if (wrong !== null) return resolve(refused("invalid", wrong, true));
     const end = (answer: { readonly reply: R } | Refusal): void => {
       stopTimer();
@@ -127,8 +131,8 @@ function unreachable(url: string, error: unknown): Refusal {
  * Starts a timer, and returns a function that cancels it. The delay is capped, because one beyond
  * 2^31 - 1 ms would fire at once.
  */
-export function startTimer(ms: number, act: () => void): () => void {
-  const timer = setTimeout(act, Math.min(ms, 2 ** 31 - 1));
+export function startTimer(ms: number, callback: () => void): () => void {
+  const timer = setTimeout(callback, Math.min(ms, 2 ** 31 - 1));
   return () => clearTimeout(timer);
 }
 
@@ -146,7 +150,8 @@ export function folderOf(url: string): URL | null {
   let folder = folders.get(text);
   if (folder === undefined) {
     if (folders.size >= FOLDERS_MAX) folders.clear();
-    folders.set(text, folder = parsed(text));
+    folder = parsed(text);
+    folders.set(text, folder);
   }
   return folder;
 }
@@ -157,14 +162,14 @@ function parsed(url: string): URL | null {
 }
 
 /** Returns why `fetch` cannot send a request to this URL, or null if it can. */
-function wrongUrl(url: string): string | null {
+function whyUrlInvalid(url: string): string | null {
   const protocol = (folderOf(url) ?? parsed(url))?.protocol;
   if (protocol === "http:" || protocol === "https:") return null;
   return `a node's URL must begin with http:// or https:// and name a host: it is '${url}'`;
 }
 
 /** Returns a message about the first header that `fetch` cannot send, or null if all are valid. */
-export function wrongHeader(headers: Readonly<Record<string, string>> = {}): string | null {
+export function whyHeaderInvalid(headers: Readonly<Record<string, string>> = {}): string | null {
   for (const name in headers) {
     const value = headers[name] as string;
     if (/^[\w-]+$/.test(name) && /^[ -~]*$/.test(value)) continue;

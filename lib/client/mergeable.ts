@@ -43,7 +43,8 @@ export function encodeInParts<State>(
   const writers = kind.writersOf(state);
   // A single writer's part always fits, because that writer once stored it in one value.
   if (bytesOf(whole) <= bytesMax || writers.length < 2) return [whole];
-  return [writers.splice(0, writers.length >> 1), writers]
+  const middle = Math.floor(writers.length / 2);
+  return [writers.slice(0, middle), writers.slice(middle)]
     .flatMap((half) => encodeInParts(kind, kind.partOf(state, new Set(half)), bytesMax))
     .sort((a, b) => a.length - b.length);
 }

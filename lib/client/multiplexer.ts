@@ -17,20 +17,20 @@ import {
   type Reply,
 } from "./results.ts";
 
-type Answer = { readonly reply: Reply } | Refusal;
+type CallResult = { readonly reply: Reply } | Refusal;
 
 /**
  * Up to this many concurrent requests are sent without delay. Further calls are collected until one
  * of those requests ends, but for at most {@link GATHER_MS}.
  */
-const PROMPT_REQUESTS = 2;
+const UNDELAYED_REQUESTS_MAX = 2;
 const GATHER_MS = 1;
 /** The most calls in flight to one node. More wait here; in the node they would only time out. */
 const CALLS_UNDER_WAY_MAX = 512;
 /** How many microtasks to wait before sending. Calls made together arrive up to this far apart. */
 const MICROTASKS = 8;
 /** How long calls go singly after a node has refused batches. It may then have been upgraded. */
-const SINGLE_MS = 60_000;
+const UNBATCHED_MS = 60_000;
 
 /** True if the answer to a batch shows that `POST /kv` itself is not supported there. */
 export function lacksBatches(reply: Omit<Reply, "bytes">): boolean {
@@ -44,7 +44,7 @@ export class Multiplexer {
   private stopGathering: (() => void) | null = null;
   private requestsUnderWay = 0;
   private readonly underWay = new Set<Call>();
-  private singleUntilMs = -Infinity;
+  private unbatchedUntilMs = -Infinity;
 
   constructor(private readonly host: ClientHost, private readonly node: string) {}
 
@@ -54,7 +54,7 @@ export class Multiplexer {
   }
 
   /** Sends a request to `/kv/{key}` like `ClientHost.send`, but in a batch if possible. */
-  send(key: string, request: NodeRequest): Promise<Answer> {
+  send(key: string, request: NodeRequest): Promise<CallResult> {
     const { host, node, gathered } = this;
     // A timeout of NaN is sent alone too, because it would become the whole batch's timeout.
     const isOver = request.signal?.aborted || !(request.timeoutMs > 0);
@@ -69,13 +69,13 @@ export class Multiplexer {
   }
 
   private get takesBatches(): boolean {
-    return this.host.nowMs() >= this.singleUntilMs;
+    return this.host.nowMs() >= this.unbatchedUntilMs;
   }
 
   private async flushSoon(): Promise<void> {
     for (let i = 0; i < MICROTASKS; i++) await null;
     const { size } = this.gathered;
-    if (this.requestsUnderWay < PROMPT_REQUESTS || size >= RUNNING_LINES_MAX) this.flush();
+    if (this.requestsUnderWay < UNDELAYED_REQUESTS_MAX || size >= RUNNING_LINES_MAX) this.flush();
     else if (size > 0) this.stopGathering ??= this.host.after(GATHER_MS, () => this.flush());
   }
 
@@ -91,7 +91,8 @@ export class Multiplexer {
         this.gathered.delete(call);
         // Leave a nearly expired call to its timer. It then fails instead of being indeterminate.
         if (call.endMs - nowMs < call.request.timeoutMs / 10) continue;
-        if (calls.push(call) === callsMax) break;
+        calls.push(call);
+        if (calls.length === callsMax) break;
       }
       if (calls.length > 0) void this.sendTogether(calls);
     }
@@ -105,7 +106,9 @@ export class Multiplexer {
     } catch (error) {
       // A simulated host rejects addresses outside its cluster. Pass that error to each call of the
       // batch. A call that was sent alone already has it.
-      if (calls.length > 1) { for (const call of calls) call.end(Promise.reject(error)); }
+      if (calls.length > 1) {
+        for (const call of calls) call.end(Promise.reject(error));
+      }
     }
     this.requestsUnderWay--;
     for (const call of calls) this.underWay.delete(call);
@@ -163,7 +166,7 @@ export class Multiplexer {
   /**
    * Returns the result of a call that got no line in its batch's reply, or "again" to resend it.
    */
-  private withoutLine(call: Call, reply: Reply): Answer | "again" {
+  private withoutLine(call: Call, reply: Reply): CallResult | "again" {
     // The answer was cut short. A proxy may pass a broken answer on as if it were complete.
     if (hasLines(reply)) {
       return refused("unreachable", `${this.node}: the answer ended early`, false);
@@ -172,7 +175,7 @@ export class Multiplexer {
     // Only a node's own refusal proves that nothing was written. If a proxy refused, never try a
     // batch again, because each try would make its writes indeterminate.
     const { definite } = refusalOf(reply);
-    this.singleUntilMs = definite ? this.host.nowMs() + SINGLE_MS : Infinity;
+    this.unbatchedUntilMs = definite ? this.host.nowMs() + UNBATCHED_MS : Infinity;
     if (definite || call.request.method === "GET") return "again";
     return reply.status === 200 ? badAnswer(`POST ${BATCH_PATH} has no lines`) : { reply };
   }
@@ -191,7 +194,7 @@ class Call {
     node: string,
     readonly key: string,
     readonly request: NodeRequest,
-    private readonly resolve: (answer: Answer | Promise<Answer>) => void,
+    private readonly resolve: (answer: CallResult | Promise<CallResult>) => void,
   ) {
     const { timeoutMs, signal } = request;
     this.endMs = host.nowMs() + timeoutMs;
@@ -203,7 +206,7 @@ class Call {
     signal?.addEventListener("abort", this.abort);
   }
 
-  end(answer: Answer | Promise<Answer>): void {
+  end(answer: CallResult | Promise<CallResult>): void {
     this.stopTimer();
     this.request.signal?.removeEventListener("abort", this.abort);
     this.resolve(answer);

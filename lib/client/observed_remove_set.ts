@@ -63,7 +63,8 @@ export const OBSERVED_REMOVE_SET: Mergeable<SetState> = {
  * earlier changes, or two additions would share a dot.
  */
 export function withElements(state: SetState, writer: string, added: readonly string[]): SetState {
-  const [clock, elements] = [new Map(state.clock), new Map(state.elements)];
+  const clock = new Map(state.clock);
+  const elements = new Map(state.elements);
   for (const element of added) {
     const number = (clock.get(writer) ?? 0) + 1;
     clock.set(writer, number);

@@ -163,7 +163,7 @@ export function baseOfChange<Read extends Sibling>(
 }
 
 /** Returns the result of a change, with `rangeLost` copied from the read that it started from. */
-export function markedLike<Result>(base: RangeLost, result: Result): Result & RangeLost {
+export function withRangeLostOf<Result>(base: RangeLost, result: Result): Result & RangeLost {
   return { ...result, ...(base.rangeLost === true ? { rangeLost: true } : {}) };
 }
 
@@ -251,7 +251,8 @@ export function isProxyFailure({ status, headers }: Reply): boolean {
 /** Returns the reply's body, parsed. Throws unless the body is a JSON object. */
 export function jsonOf({ bytes, line }: Reply): Record<string, unknown> {
   if (line !== undefined) return line;
-  const body: unknown = JSON.parse((decoder ??= new TextDecoder()).decode(bytes));
+  decoder ??= new TextDecoder();
+  const body: unknown = JSON.parse(decoder.decode(bytes));
   if (typeof body !== "object" || body === null) {
     throw new TypeError("a body that is not an object");
   }

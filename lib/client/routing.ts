@@ -65,7 +65,8 @@ export class NodeSelection {
     ranked.push(...this.spares);
     const rankOf = (node: string) => {
       const { isSilent, failures, dueMs } = this.peer(node);
-      return isSilent ? 2 : failures > 0 || dueMs > nowMs ? 1 : 0;
+      if (isSilent) return 2;
+      return failures > 0 || dueMs > nowMs ? 1 : 0;
     };
     return ranked.sort((a, b) => rankOf(a) - rankOf(b));
   }
@@ -174,14 +175,14 @@ export class NodeSelection {
         return any();
       case "fastest":
         if (this.random.float() < EXPLORE_PROBABILITY) return any();
-        return least(primaries, (node) => this.peer(node).averageMs);
+        return minBy(primaries, (node) => this.peer(node).averageMs);
       case "least-loaded":
         // The less loaded of two random owners is nearly as good as the best (Mitzenmacher 2001).
-        return least([any(), any()], (node) => this.peer(node).inFlight);
+        return minBy([any(), any()], (node) => this.peer(node).inFlight);
     }
   }
 }
 
-function least(nodes: readonly string[], measure: (node: string) => number): string {
+function minBy(nodes: readonly string[], measure: (node: string) => number): string {
   return nodes.reduce((best, node) => measure(node) < measure(best) ? node : best);
 }

@@ -29,11 +29,11 @@ import {
   type ContextToken,
   failure,
   type GetResult,
-  markedLike,
   type PutResult,
   type RangeLost,
   refused,
   type RequestError,
+  withRangeLostOf,
 } from "./results.ts";
 import { JSON_TYPE } from "./values.ts";
 
@@ -71,7 +71,7 @@ export class StateWriter<State> {
    * The fate of the indeterminate changes since the last acknowledged put: there are none, they are
    * kept in the writer's state, or they were dropped because the key was deleted.
    */
-  private unsureChanges: "none" | "kept" | "dropped" = "none";
+  private indeterminateChanges: "none" | "kept" | "dropped" = "none";
   private lastCall: Promise<unknown> = Promise.resolve();
   private okCalls = 0;
 
@@ -107,10 +107,12 @@ export class StateWriter<State> {
 
   async retry(options: WriterOptions): Promise<ChangeResult> {
     const put = await this.shrink((state) => state, options);
-    if (put.outcome !== "ok" || this.unsureChanges !== "dropped") return unsure(put);
-    this.unsureChanges = "none";
+    if (put.outcome !== "ok" || this.indeterminateChanges !== "dropped") {
+      return asIndeterminate(put);
+    }
+    this.indeterminateChanges = "none";
     const message = `'${this.key}' was found deleted, so the change was dropped and not sent again`;
-    return unsure(failure(refused("deleted", message, false), [put.node]));
+    return asIndeterminate(failure(refused("deleted", message, false), [put.node]));
   }
 
   private async change(
@@ -140,22 +142,22 @@ export class StateWriter<State> {
     const put = await this.put(parts, read.context, next);
     // A failed change must have no effect, so it is not kept for a later put to carry along.
     if (put.outcome !== "failed") this.state = changed;
-    if (put.outcome !== "failed" && this.unsureChanges !== "dropped") {
-      this.unsureChanges = put.outcome === "ok" ? "none" : "kept";
+    if (put.outcome !== "failed" && this.indeterminateChanges !== "dropped") {
+      this.indeterminateChanges = put.outcome === "ok" ? "none" : "kept";
     }
     if (put.outcome === "ok") {
       this.wasStored = true;
       const warning = bytes > WARNING_BYTES ? { warning: this.fullness(changed, bytes) } : {};
-      return markedLike(read, { ...put, ...warning });
+      return withRangeLostOf(read, { ...put, ...warning });
     }
-    if (put.error.code !== "too-many-siblings") return markedLike(read, put);
+    if (put.error.code !== "too-many-siblings") return withRangeLostOf(read, put);
     if (!fits) {
       const message = `No room for another sibling: ${this.fullness(changed, bytes)}`;
       return { ...put, error: { ...put.error, message } };
     }
-    if (attempt === ATTEMPTS_MAX) return markedLike(read, put);
+    if (attempt === ATTEMPTS_MAX) return withRangeLostOf(read, put);
     if (put.outcome === "failed") return await this.change(apply, maySplit, next, attempt + 1);
-    return unsure(await this.change((state) => state, true, next, attempt + 1));
+    return asIndeterminate(await this.change((state) => state, true, next, attempt + 1));
   }
 
   /**
@@ -177,7 +179,7 @@ export class StateWriter<State> {
     const later = await this.put(rest, context, next);
     const { kind, state } = this;
     const hasChange = encode(kind, kind.merge(state, decode(kind, part))) !== encode(kind, state);
-    return hasChange ? unsure(later) : later;
+    return hasChange ? asIndeterminate(later) : later;
   }
 
   private fullness(state: State, bytes: number): string {
@@ -221,7 +223,7 @@ export class StateWriter<State> {
       this.state = this.kind.empty;
       this.id = this.timing.host.newWriterId();
       this.wasStored = false;
-      if (this.unsureChanges === "kept") this.unsureChanges = "dropped";
+      if (this.indeterminateChanges === "kept") this.indeterminateChanges = "dropped";
     }
     this.lastDelete = context;
   }
@@ -255,6 +257,6 @@ export class StateWriter<State> {
  * Turns "failed" into "indeterminate", for a change whose earlier put may still take effect.
  * "failed" would invite the caller to make the change a second time.
  */
-function unsure(put: ChangeResult): ChangeResult {
+function asIndeterminate(put: ChangeResult): ChangeResult {
   return put.outcome === "failed" ? { ...put, outcome: "indeterminate" } : put;
 }

@@ -7,12 +7,12 @@ import type { ClientHost } from "./host.ts";
 import type { ClientOptions, GetOptions, PutOptions } from "./options.ts";
 
 interface KnownOptions {
-  readonly taker: string;
+  readonly subject: string;
   readonly names: readonly string[];
 }
 
-export const OF_CLIENT: KnownOptions = {
-  taker: "A client",
+export const CLIENT_OPTIONS: KnownOptions = {
+  subject: "A client",
   names: [
     "nodes",
     "token",
@@ -30,8 +30,8 @@ export const OF_CLIENT: KnownOptions = {
 };
 
 /** The options of all calls, in one list: programs pass `{ r: 2, w: 2 }` to gets and puts alike. */
-export const OF_CALL: KnownOptions = {
-  taker: "A call of a client or writer",
+export const CALL_OPTIONS: KnownOptions = {
+  subject: "A call of a client or writer",
   names: [
     "context",
     "r",
@@ -79,14 +79,14 @@ const hostsOfRuns = new WeakMap<AmbientRun, ClientHost>();
 
 /** Warns of each unknown option by name. Its value is never shown, because it may be a secret. */
 export function warnOfUnknown(host: ClientHost, options: object, known: KnownOptions): void {
-  const { taker, names } = known;
+  const { subject, names } = known;
   if (typeof options === "string") {
-    return warn(host, `${taker} ignores a string as options. For a context, write { context }`);
+    return warn(host, `${subject} ignores a string as options. For a context, write { context }`);
   }
   for (const name of Object.keys(options)) {
     if (names.includes(name) || Reflect.get(options, name) === undefined) continue;
     if (("outcome" in options || "tried" in options) && RESULT_FIELDS.includes(name)) continue;
-    warn(host, `${taker} has no option '${name}', and ignores it. It has ${names.join(", ")}`);
+    warn(host, `${subject} has no option '${name}', and ignores it. It has ${names.join(", ")}`);
   }
 }
 

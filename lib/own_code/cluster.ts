@@ -19,7 +19,7 @@ import { processId, processOf } from "./processes/process_faults.ts";
 import type { Processes } from "./processes/processes.ts";
 import { IN_DOUBT, membersOf, whyNotServing, whyUnsettled } from "./settling.ts";
 import { SimulatedHost, urlOf } from "./simulated_host.ts";
-import type { Surroundings } from "./surroundings.ts";
+import type { Sandbox } from "./sandbox.ts";
 
 type SimulatedClientOptions = Partial<Omit<ClientOptions, "fetch" | "ca">>;
 
@@ -134,10 +134,10 @@ const URLS_UNROUTED =
   'HTTP clients reach cluster.urls only after import "dynamo-simulator/globals"';
 
 /** The methods that accept the name of a process, as an error message lists them. */
-const PROCESS_ACTS = "for crash, restart, pause, cutOff and skewClock";
+const PROCESS_METHODS = "for crash, restart, pause, cutOff and skewClock";
 
 /** The first and the longest pause between two polls of the cluster. Each pause doubles. */
-const LOOK_MS = [5, 1_000] as const;
+const POLL_MS = { first: 5, max: 1_000 };
 /** How long `restart` and `settle` wait for a process's `start`, which may be an endless loop. */
 const START_MS = 10_000;
 /** The time after which clients have noticed that a process closed their connections. */
@@ -152,15 +152,18 @@ interface RepairObserver {
 }
 
 export function clusterOf(
-  main: Surroundings,
+  main: Sandbox,
   processes: Processes,
   repair: RepairObserver,
 ): Cluster {
-  const { live, exchanged } = main;
-  const { world, scenario, scenario: { spares, convergeWithinMs } } = live;
+  const { live, shared } = main;
+  const { world, scenario } = live;
+  const { spares, convergeWithinMs } = scenario;
   const root = SeededRandom.from(scenario.seed).child("program");
-  const [random, looks] = [root.child("random"), root.child("looks")];
-  const [crashes, partitions] = [new Set<Fault>(), new Set<Fault>()];
+  const random = root.child("random");
+  const pollJitter = root.child("looks");
+  const crashes = new Set<Fault>();
+  const partitions = new Set<Fault>();
   const killed = new Set<string>();
   let clients = 0;
 
@@ -171,7 +174,7 @@ export function clusterOf(
     const known = existing().map((each) => each.id).join(", ");
     const others = processes.declared.length === 0
       ? ""
-      : `. ${namesOf(processes)}, ${PROCESS_ACTS}`;
+      : `. ${namesOf(processes)}, ${PROCESS_METHODS}`;
     throw new RangeError(`There is no node ${JSON.stringify(id)}: the nodes are ${known}${others}`);
   };
   const processNamed = (name: string): ApplicationProcess => {
@@ -195,7 +198,7 @@ export function clusterOf(
     const endMs = cluster.nowMs + convergeWithinMs;
     const { history } = live.run.driver;
     const requestsBefore = history.size;
-    for (let pauseMs: number = LOOK_MS[0];; pauseMs = Math.min(LOOK_MS[1], 2 * pauseMs)) {
+    for (let pauseMs = POLL_MS.first;; pauseMs = Math.min(POLL_MS.max, 2 * pauseMs)) {
       const found = obstacle();
       if (found === undefined) return;
       if (cluster.nowMs > endMs) {
@@ -203,14 +206,14 @@ export function clusterOf(
       }
       // While requests arrive, the pauses are random. Regular polls could coincide with the
       // application's heartbeat every time, and never find the cluster idle.
-      await sleep(history.size === requestsBefore ? pauseMs : pauseMs * looks.float());
+      await sleep(history.size === requestsBefore ? pauseMs : pauseMs * pollJitter.float());
     }
   };
   const untilStarted = async (process: ApplicationProcess): Promise<void> => {
     const endMs = cluster.nowMs + START_MS;
     for (let pauseMs: number = CLOSE_MS; cluster.nowMs < endMs; pauseMs *= 2) {
-      await sleep(Math.min(LOOK_MS[1], pauseMs));
-      if (!process.isExpected) return;
+      await sleep(Math.min(POLL_MS.max, pauseMs));
+      if (!process.isComingUp) return;
     }
   };
 
@@ -228,17 +231,17 @@ export function clusterOf(
     client(given: SimulatedClientOptions = {}) {
       // Unknown options throw: with a misspelt `nodes`, the client would silently reach both sides
       // of a partition.
-      const odd = Object.keys(given).find((name) => !CLIENT_OPTIONS.includes(name));
-      if (odd !== undefined) {
+      const unknown = Object.keys(given).find((name) => !CLIENT_OPTIONS.includes(name));
+      if (unknown !== undefined) {
         throw new TypeError(
-          `client takes an object with ${CLIENT_OPTIONS.join(", ")}: it got a field '${odd}'`,
+          `client takes an object with ${CLIENT_OPTIONS.join(", ")}: it got a field '${unknown}'`,
         );
       }
       const { nodes = cluster.nodes, ...options } = given;
       if (!Array.isArray(nodes)) throw new TypeError('nodes must be a list of ids, such as ["n1"]');
       nodes.filter((node) => !existing().some(({ id }) => urlOf(id) === node)).forEach(machineOf);
       const own = root.child(`client ${clients++}`);
-      const host = new SimulatedHost(live, exchanged, own.child("writers"));
+      const host = new SimulatedHost(live, shared, own.child("writers"));
       return clientOn(host, { random: own, ...options, nodes });
     },
     process(name, start, options) {
@@ -316,11 +319,11 @@ export function clusterOf(
       if (ended === 0) live.begin({ kind: "restart", node: id });
       if (!killed.delete(id)) return Promise.resolve();
       // Do not wait during a fault: it may cut the node off from its peers, or crash it again.
-      const isHindered = () =>
+      const hasOtherFaults = () =>
         [...world.faults.active.values()].some((fault) => !crashes.has(fault));
       return until(
         "restart()",
-        () => isHindered() || !machineOf(id).isUp ? undefined : whyNotServing(live, [id]),
+        () => hasOtherFaults() || !machineOf(id).isUp ? undefined : whyNotServing(live, [id]),
       );
     },
     async join() {
@@ -344,18 +347,18 @@ export function clusterOf(
       live.end(() => true);
       const underWay = new Set(world.waiting.filter(isMoving));
       const startedByMs = cluster.nowMs + Math.min(START_MS, convergeWithinMs / 2);
-      let calmAtMs = processes.declared.length > 0 ? cluster.nowMs + CLOSE_MS : 0;
+      let caughtUpAtMs = processes.declared.length > 0 ? cluster.nowMs + CLOSE_MS : 0;
       await until("settle()", () => {
         // Faults that the scenario lists may begin while `settle` waits, so end those too.
         if ([...world.faults.active.values()].some(({ kind }) => kind !== "leave")) {
           live.end(() => true);
         }
         processes.heal(() => true);
-        if (processes.declared.some(({ isBehind }) => isBehind)) {
-          calmAtMs = cluster.nowMs + CLOSE_MS;
+        if (processes.declared.some(({ hasBacklog }) => hasBacklog)) {
+          caughtUpAtMs = cluster.nowMs + CLOSE_MS;
         }
-        if (cluster.nowMs < calmAtMs) return "a process catches up";
-        const isStarting = processes.declared.some(({ isExpected }) => isExpected);
+        if (cluster.nowMs < caughtUpAtMs) return "a process catches up";
+        const isStarting = processes.declared.some(({ isComingUp }) => isComingUp);
         if (isStarting && cluster.nowMs < startedByMs) return "a process is starting";
         const why = whyUnsettled(live, underWay);
         // Every disk that will ever return is back, so only accepting the loss can end the doubt.
@@ -373,7 +376,8 @@ export function clusterOf(
     status(id) {
       const { replica, disk } = machineOf(id);
       const { hints = {}, requestsInFlight = 0, counters = newCounters() } = replica?.stats() ?? {};
-      const [up, ready] = [replica !== null, replica?.isReady ?? false];
+      const up = replica !== null;
+      const ready = replica?.isReady ?? false;
       return { up, ready, keys: disk.size, hints, requestsInFlight, counters: { ...counters } };
     },
   };

@@ -16,22 +16,23 @@ import { chance, drawFault, integer, plainDice } from "../simulation/scenario/sw
 import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
 import { membersOf } from "./settling.ts";
 import type { LiveRun } from "./live_run.ts";
-import { drawingFor, type ProcessDraw } from "./processes/drawn_process_faults.ts";
+import { drawForProcess, type ProcessDraw } from "./processes/drawn_process_faults.ts";
 import { processOf } from "./processes/process_faults.ts";
-import type { Occasion, Processes } from "./processes/processes.ts";
+import type { Processes, ProcessEvent } from "./processes/processes.ts";
 
 /** A drawn fault and its anchor. The fault's `atMs` counts from the time of the anchor. */
-export interface Hung {
-  readonly request: number;
-  /** The fault, with its start relative to the anchor. */
+export interface AnchoredFault {
+  /** The anchor's index among the program's requests, or among the events of the fault's process. */
+  readonly anchorIndex: number;
   readonly fault: Fault;
   /** The index of the request at which the fault ends, unless its duration has run out earlier. */
-  readonly until?: number;
+  readonly endsAtRequest?: number;
 }
 
 /** A request that the program is about to send, and at which faults can be drawn. */
-interface Scene {
-  readonly request: number;
+interface RequestAnchor {
+  /** The number of earlier anchors: requests of the program, or events of the same process. */
+  readonly index: number;
   readonly isWrite: boolean;
   /**
    * The nodes that the program has asked so far, most recent first, starting with this request's.
@@ -43,13 +44,13 @@ interface Scene {
 }
 
 /** An event at which a fault can be drawn for a process. Each process numbers its own events. */
-interface ProcessScene extends Pick<Scene, "request" | "members"> {
+interface ProcessAnchor extends Pick<RequestAnchor, "index" | "members"> {
   readonly process: string;
-  readonly occasion: Occasion;
+  readonly event: ProcessEvent;
 }
 
 /** Returns the faults to inject at one anchor. Most anchors get none. */
-export type Draw<At = Scene | ProcessScene> = (scene: At) => Hung[];
+export type Draw<At = RequestAnchor | ProcessAnchor> = (anchor: At) => AnchoredFault[];
 
 /**
  * The default kinds of faults: those that destroy no copy and that `heal()` can end. Changes of
@@ -76,9 +77,9 @@ const HORIZONS_MS = [20, 800, 10_000, 60_000];
 const INTENSITIES = [0.5, 1.5, 4];
 const CHANCE_MAX = 0.6;
 /** The share of seeds that partition the network again and again, mostly with no other fault. */
-const SPLITTING = 0.4;
+const PARTITIONING_SEED_SHARE = 0.4;
 /** The share of mixed faults that hit a node which the request needs, rather than any node. */
-const AIMED = 0.7;
+const AIMED_SHARE = 0.7;
 /**
  * What happens to the nodes once the program has processes, in a seed that does not partition
  * repeatedly. The seed picks one entry:
@@ -87,7 +88,7 @@ const AIMED = 0.7;
  * - `spare`: the nodes get no faults, so that the processes get far in their work.
  * - `split`: repeated partitions after all, to make up for those that stopped processes miss.
  */
-const BESIDE_PROCESSES = ["keep", "keep", "keep", "spare", "split"] as const;
+const NODE_PLANS_WITH_PROCESSES = ["keep", "keep", "keep", "spare", "split"] as const;
 /**
  * The most crashes, pauses and cut-offs of processes in a seed that partitions repeatedly.
  *
@@ -95,42 +96,49 @@ const BESIDE_PROCESSES = ["keep", "keep", "keep", "spare", "split"] as const;
  * process interrupts that row: a crash ends a write, and the nodes repair while the process is
  * down.
  */
-const STOPS_WHILE_SPLITTING = 1;
+const STOPS_WHILE_PARTITIONING_MAX = 1;
+/** How often a partition is drawn in search of one that separates the last two nodes asked. */
+const PARTITION_TRIES_MAX = 8;
 
 /** Returns the function that draws all faults of one seed, using only the given kinds. */
-export function drawing(seed: number, kinds: readonly FaultKind[]): Draw {
+export function drawForSeed(seed: number, kinds: readonly FaultKind[]): Draw {
   const random = SeededRandom.from(seed).child("drawn faults");
-  const splits = kinds.includes("partition") && chance(random, SPLITTING);
-  const draws = [
-    ...splits ? [splitting(random)] : [],
-    ...!splits || chance(random, 0.25) ? [harming(random, kinds)] : [],
-  ];
+  const splits = kinds.includes("partition") && chance(random, PARTITIONING_SEED_SHARE);
+  const draws: Draw<RequestAnchor>[] = [];
+  if (splits) draws.push(drawPartitions(random));
+  if (!splits || chance(random, 0.25)) draws.push(drawMixedFaults(random, kinds));
   const byProcess = new Map<string, ProcessDraw>();
-  const own = SeededRandom.from(seed).child("beside processes");
+  const planRandom = SeededRandom.from(seed).child("beside processes");
   const isKept = splits || !COMMON_KINDS.some((kind) => kinds.includes(kind));
-  const plan = isKept ? "keep" : pick(own, BESIDE_PROCESSES);
+  const plan = isKept ? "keep" : pick(planRandom, NODE_PLANS_WITH_PROCESSES);
   const splitsInstead = plan === "split" && kinds.includes("partition");
-  const besideProcesses = plan === "spare" ? [] : splitsInstead ? [splitting(own)] : draws;
-  let stopsLeft = splits || splitsInstead ? STOPS_WHILE_SPLITTING : Infinity;
-  return (scene) => {
-    if (!("process" in scene)) {
-      return (byProcess.size > 0 ? besideProcesses : draws).flatMap((draw) => draw(scene));
+  let drawsWithProcesses = draws;
+  if (plan === "spare") drawsWithProcesses = [];
+  else if (splitsInstead) drawsWithProcesses = [drawPartitions(planRandom)];
+  let stopsLeft = splits || splitsInstead ? STOPS_WHILE_PARTITIONING_MAX : Infinity;
+  return (anchor) => {
+    if (!("process" in anchor)) {
+      return (byProcess.size > 0 ? drawsWithProcesses : draws).flatMap((draw) => draw(anchor));
     }
-    const { process, request, occasion, members } = scene;
-    const draw = byProcess.get(process) ?? drawingFor(process, seed, kinds);
+    const { process, index, event, members } = anchor;
+    const draw = byProcess.get(process) ?? drawForProcess(process, seed, kinds);
     byProcess.set(process, draw);
-    const fault = draw(occasion, members);
+    const fault = draw(event, members);
     if (fault === null) return [];
-    return fault.kind === "clock-skew" || stopsLeft-- > 0 ? [{ request, fault }] : [];
+    if (fault.kind !== "clock-skew") {
+      if (stopsLeft === 0) return [];
+      stopsLeft--;
+    }
+    return [{ anchorIndex: index, fault }];
   };
 }
 
 /** Returns a `Draw` that injects exactly the given faults, each at its anchor. */
-export function redrawing(faults: readonly Hung[]): Draw {
-  return (scene) => {
-    const process = "process" in scene ? scene.process : undefined;
-    return faults.filter(({ request, fault }) =>
-      request === scene.request && processOf(fault) === process
+export function replayDraw(faults: readonly AnchoredFault[]): Draw {
+  return (anchor) => {
+    const process = "process" in anchor ? anchor.process : undefined;
+    return faults.filter(({ anchorIndex, fault }) =>
+      anchorIndex === anchor.index && processOf(fault) === process
     );
   };
 }
@@ -139,36 +147,38 @@ export function redrawing(faults: readonly Hung[]): Draw {
  * Draws faults of various kinds at requests. Each seed uses only a random subset of the kinds, so
  * that one kind does not always hide the effects of another (swarm testing).
  */
-function harming(random: SeededRandom, kinds: readonly FaultKind[]): Draw<Scene> {
+function drawMixedFaults(random: SeededRandom, kinds: readonly FaultKind[]): Draw<RequestAnchor> {
   const some = kinds.filter((kind) => chance(random, COMMON_KINDS.includes(kind) ? 0.6 : 0.15));
   const chosen = some.length > 0 ? some : kinds;
   const intensity = pick(random, INTENSITIES);
   const clients = chance(random, 0.25) ? [CLIENTS] : [];
-  let isSpared = true;
-  return (scene) => {
-    const { request, isWrite } = scene;
-    const probability = Math.min(CHANCE_MAX, intensity * (isWrite ? 2 : 1) / (request + 2));
+  let isFirstFault = true;
+  return (anchor) => {
+    const { index, isWrite } = anchor;
+    const probability = Math.min(CHANCE_MAX, intensity * (isWrite ? 2 : 1) / (index + 2));
     const faults: Fault[] = [];
     // Until the first fault, a write very likely gets one, so that short programs are tested too.
-    while (chosen.length > 0 && chance(random, isSpared && isWrite ? 0.9 : probability)) {
-      isSpared = false;
+    while (chosen.length > 0 && chance(random, isFirstFault && isWrite ? 0.9 : probability)) {
+      isFirstFault = false;
       const kind = pick(random, chosen);
       const delayUs = pick(random, [0, integer(random, 1, 3_000), integer(random, 1, 5_000)]);
-      faults.push(...drawnAt(kind, delayUs, scene, clients, random));
+      faults.push(...faultsNearRequest(kind, delayUs, anchor, clients, random));
     }
-    return faults.map((fault) => ({ request, fault }));
+    return faults.map((fault) => ({ anchorIndex: index, fault }));
   };
 }
 
-function drawnAt(
+/** Draws a fault of one kind that begins `atUs` after a request, mostly at a node that it needs. */
+function faultsNearRequest(
   kind: FaultKind,
   atUs: number,
-  { asked, owners, members }: Scene,
+  { asked, owners, members }: RequestAnchor,
   clients: readonly string[],
   random: SeededRandom,
 ): Fault[] {
-  const [nodes, horizonMs] = [members(), pick(random, HORIZONS_MS)];
-  if (kind === "wipe" || nodes.length < 2 || !chance(random, AIMED)) {
+  const nodes = members();
+  const horizonMs = pick(random, HORIZONS_MS);
+  if (kind === "wipe" || nodes.length < 2 || !chance(random, AIMED_SHARE)) {
     // Only one node may be wiped, so that no range loses all its copies.
     const fragile = kind === "wipe" ? nodes.slice(0, 1) : [];
     const dice = { ...plainDice(random, nodes, horizonMs), ends: [...nodes, ...clients], fragile };
@@ -187,41 +197,55 @@ function drawnAt(
  * sides can read and write it. If possible, the two nodes that were asked last are on different
  * sides. The longer the program has run, the longer a partition may last.
  */
-function splitting(random: SeededRandom): Draw<Scene> {
+function drawPartitions(random: SeededRandom): Draw<RequestAnchor> {
   const steps = pick(random, [2, 6, 12]);
   const how = pick(random, ["refuse", "refuse", "refuse", "drop"] as const);
   let until = 0;
-  return ({ request, asked: [last, earlier], owners, members }) => {
-    if (request < until) return [];
-    until = request + integer(random, 1, Math.max(steps, request / 4));
+  return ({ index, asked: [last, earlier], owners, members }) => {
+    if (index < until) return [];
+    until = index + integer(random, 1, Math.max(steps, index / 4));
     const nodes = members();
     if (nodes.length < 2 || chance(random, 0.15)) return [];
-    let groups: string[][];
-    let tries = 8;
-    do {
-      const order = shuffled(random, nodes).sort((a, b) =>
-        +owners.includes(b) - +owners.includes(a)
-      );
-      groups = [0, 1].map((side) => order.filter((_, i) => i % 2 === side));
-    } while (
-      --tries > 0 && groups.some((ids) => ids.includes(last ?? "") && ids.includes(earlier ?? ""))
-    );
+    const hasBothAsked = (side: readonly string[]): boolean =>
+      side.includes(last ?? "") && side.includes(earlier ?? "");
+    let groups = twoSides(random, nodes, owners);
+    for (let tries = 1; tries < PARTITION_TRIES_MAX && groups.some(hasBothAsked); tries++) {
+      groups = twoSides(random, nodes, owners);
+    }
     const forMs = Math.max(...HORIZONS_MS) / 2;
-    return [{ request, until, fault: { kind: "partition", atMs: 0, forMs, groups, how } }];
+    return [{
+      anchorIndex: index,
+      endsAtRequest: until,
+      fault: { kind: "partition", atMs: 0, forMs, groups, how },
+    }];
   };
+}
+
+/** Deals the nodes to two sides in random order. Owners are dealt first, so each side gets one. */
+function twoSides(
+  random: SeededRandom,
+  nodes: readonly string[],
+  owners: readonly string[],
+): string[][] {
+  const order = shuffled(random, nodes);
+  const ownersFirst = [
+    ...order.filter((id) => owners.includes(id)),
+    ...order.filter((id) => !owners.includes(id)),
+  ];
+  return [0, 1].map((side) => ownersFirst.filter((_, i) => i % 2 === side));
 }
 
 /** Calls a `Draw` at each anchor of a run, and schedules the faults that it returns. */
 export class DrawnFaults {
   /** Maps each scheduled fault, whose `atMs` counts from the run's start, to its anchored form. */
-  readonly timed = new Map<Fault, Hung>();
+  readonly scheduled = new Map<Fault, AnchoredFault>();
   isStopped = false;
   /** The scheduled faults that a later request will end, with their anchored forms. */
-  private readonly ending = new Map<Fault, Hung>();
+  private readonly ending = new Map<Fault, AnchoredFault>();
   private requests = 0;
   private asked: readonly string[] = [];
   /** The number of events that each process has had so far, by the name of the process. */
-  private readonly occasions = new Map<string, number>();
+  private readonly eventCounts = new Map<string, number>();
   private hasBegun = false;
 
   constructor(
@@ -233,36 +257,36 @@ export class DrawnFaults {
   onRequest({ atUs, act, key, node }: ScriptedOperation): void {
     if (this.isStopped) return;
     const { live } = this;
-    const request = this.requests++;
+    const index = this.requests++;
     this.hasBegun = true;
-    for (const [fault, hung] of this.ending) {
-      const shorter = request < (hung.until ?? 0) ? null : live.endAt(atUs, fault);
+    for (const [fault, anchored] of this.ending) {
+      const shorter = index < (anchored.endsAtRequest ?? 0) ? null : live.endAt(atUs, fault);
       if (shorter === null) continue;
       this.ending.delete(fault);
-      this.timed.delete(fault);
-      this.timed.set(shorter, hung);
+      this.scheduled.delete(fault);
+      this.scheduled.set(shorter, anchored);
     }
     this.asked = [node, ...this.asked.filter((id) => id !== node)];
     const isWrite = act !== "get" && act !== "list";
     const owners = live.world.ring.primariesOfKey(key);
     const members = () => membersOf(live);
-    for (const hung of this.draw({ request, isWrite, asked: this.asked, owners, members })) {
-      const fault = live.schedule(timedFrom(atUs, hung));
-      this.timed.set(fault, hung);
-      if (hung.until !== undefined) this.ending.set(fault, hung);
+    for (const anchored of this.draw({ index, isWrite, asked: this.asked, owners, members })) {
+      const fault = live.schedule(timedFrom(atUs, anchored));
+      this.scheduled.set(fault, anchored);
+      if (anchored.endsAtRequest !== undefined) this.ending.set(fault, anchored);
     }
   }
 
-  onOccasion(process: string, occasion: Occasion, atUs: number): void {
+  onProcessEvent(process: string, event: ProcessEvent, atUs: number): void {
     if (this.isStopped) return;
-    const request = this.occasions.get(process) ?? 0;
-    this.occasions.set(process, request + 1);
-    this.hasBegun ||= typeof occasion !== "string";
+    const index = this.eventCounts.get(process) ?? 0;
+    this.eventCounts.set(process, index + 1);
+    this.hasBegun ||= typeof event !== "string";
     const members = () => membersOf(this.live);
-    for (const hung of this.draw({ process, request, occasion, members })) {
-      const fault = timedFrom(atUs, hung);
+    for (const anchored of this.draw({ process, index, event, members })) {
+      const fault = timedFrom(atUs, anchored);
       this.processes.schedule(fault);
-      this.timed.set(fault, hung);
+      this.scheduled.set(fault, anchored);
     }
   }
 
@@ -273,14 +297,14 @@ export class DrawnFaults {
   stop(): void {
     if (this.isStopped || !this.hasBegun) return;
     this.isStopped = true;
-    const faults = [...this.timed.keys()];
+    const faults = [...this.scheduled.keys()];
     const ofNodes = faults.filter((fault) => processOf(fault) === undefined);
     for (const fault of [...this.live.cancel(ofNodes), ...this.processes.cancel(faults)]) {
-      this.timed.delete(fault);
+      this.scheduled.delete(fault);
     }
   }
 }
 
-function timedFrom(atUs: number, { fault }: Hung): Fault {
+function timedFrom(atUs: number, { fault }: AnchoredFault): Fault {
   return { ...fault, atMs: (atUs + usOf(fault.atMs)) / US_PER_MS };
 }

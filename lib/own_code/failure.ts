@@ -4,7 +4,7 @@ import type { Violation } from "../simulation/checkers/checker.ts";
 import { firstDifference } from "./request_lines.ts";
 import type { Trial } from "./trial.ts";
 
-export const CLEAN_UP =
+export const CLEAN_UP_ADVICE =
   "Create state inside your function or a process's start. Or clean it up when the process ends, " +
   "with cluster.onEnd(() => …) in its start.";
 
@@ -15,7 +15,7 @@ export function whyNotPassedAgain(): string[] {
     "which outlives a run and survives a crash.";
   const unrouted =
     'Without import "dynamo-simulator/globals", it may also be Math.random, Date.now or a real timer.';
-  return [cause, routerOf() === undefined ? unrouted : CLEAN_UP];
+  return [cause, routerOf() === undefined ? unrouted : CLEAN_UP_ADVICE];
 }
 
 /** Returns lines that show where two runs of one seed first differ, and list the likely causes. */
@@ -28,7 +28,7 @@ export function whyNotRepeated(first: Trial<unknown>, second: Trial<unknown>): s
   return [
     ...firstDifference(first, second) ?? [],
     `Your code depends on something else: ${causes}`,
-    ...first.processes.length > 0 ? [CLEAN_UP] : [],
+    ...first.processes.length > 0 ? [CLEAN_UP_ADVICE] : [],
   ];
 }
 
@@ -39,7 +39,7 @@ export const NOT_REPEATED = "The failure did not repeat in a second run of the s
  * signature is its name and the place that threw it. The message is left out, because the values in
  * it change with the faults.
  */
-export function failureOf({ ending, result }: Trial<unknown>): string | null {
+export function failureSignatureOf({ ending, result }: Trial<unknown>): string | null {
   if ("value" in ending) return result.violations[0]?.checker ?? null;
   if (!isError(ending.error)) return typeof ending.error;
   const { name, message, stack = "" } = ending.error;
@@ -54,16 +54,17 @@ export function violationLine({ checker, message }: Violation): string {
 }
 
 export function isRepeatOf(again: Trial<unknown>, first: Trial<unknown>): boolean {
-  return again.result.traceHash === first.result.traceHash && failureOf(again) === failureOf(first);
+  return again.result.traceHash === first.result.traceHash &&
+    failureSignatureOf(again) === failureSignatureOf(first);
 }
 
 /** Returns the error with `text` appended to its message, and with `fields` added. */
-export function annotated(thrown: unknown, text: string, fields: object): Error {
+export function withTextAppended(thrown: unknown, text: string, fields: object): Error {
   return reworded(thrown, (message) => `${message.trimEnd()}\n\n${text}\n`, fields);
 }
 
 /** Returns the error with `text` placed before its message. */
-export function introduced(thrown: unknown, text: string): Error {
+export function withTextPrepended(thrown: unknown, text: string): Error {
   return reworded(thrown, (message) => `${text}.\n\n${message}`, {});
 }
 

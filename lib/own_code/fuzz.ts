@@ -3,8 +3,8 @@ import { routerOf } from "../client/ambient.ts";
 import type { Fault, FaultKind } from "../faults/faults.ts";
 import { formatCount } from "../text/format.ts";
 import type { Cluster } from "./cluster.ts";
-import { DRAWABLE_KINDS, drawing, HARMLESS_KINDS } from "./drawn_faults.ts";
-import { failureOf, whyNotRepeated } from "./failure.ts";
+import { DRAWABLE_KINDS, drawForSeed, HARMLESS_KINDS } from "./drawn_faults.ts";
+import { failureSignatureOf, whyNotRepeated } from "./failure.ts";
 import { errorOf } from "./fuzz_error.ts";
 import { BROWSER, type Platform } from "./platform.ts";
 import { firstDifference } from "./request_lines.ts";
@@ -100,14 +100,14 @@ export async function fuzzOn(
   const isStopped = (): boolean => signal?.aborted === true || platform.nowMs() >= endMs;
   const { warnings } = common;
   const tally = new Tally();
-  const drawingOf = (seed: number) => drawing(seed, kinds);
+  const drawOf = (seed: number) => drawForSeed(seed, kinds);
   const passed = async (seed: number): Promise<Trial<unknown>> => {
     const setting = withSeed(common, seed);
-    const trial = await runTrial({ ...setting, signal }, run, drawingOf(seed));
+    const trial = await runTrial({ ...setting, signal }, run, drawOf(seed));
     const { ending } = trial;
     const isAborted = signal?.aborted && "error" in ending && ending.error === signal.reason;
-    if (failureOf(trial) !== null && !isAborted) {
-      throw await errorOf(trial, setting, run, { from, passed: tally.seeds, drawingOf, isStopped });
+    if (failureSignatureOf(trial) !== null && !isAborted) {
+      throw await errorOf(trial, setting, run, { from, passed: tally.seeds, drawOf, isStopped });
     }
     if (signal?.aborted) throw signal.reason;
     return trial;
@@ -119,8 +119,8 @@ export async function fuzzOn(
     const { seed } = trial.scenario;
     const again = await passed(seed);
     if (firstDifference(trial, again) === null) return;
-    const said = `Seed ${seed} went otherwise in a second run, so a failure may not repeat.`;
-    warnings.add("repeat", [said, ...whyNotRepeated(trial, again)].join("\n"));
+    const headline = `Seed ${seed} went otherwise in a second run, so a failure may not repeat.`;
+    warnings.add("repeat", [headline, ...whyNotRepeated(trial, again)].join("\n"));
   };
   let first: Trial<unknown> | undefined;
   if (signal?.aborted) throw signal.reason;

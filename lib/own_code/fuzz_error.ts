@@ -5,18 +5,18 @@ import { routerOf } from "../client/ambient.ts";
 import type { Violation } from "../simulation/checkers/checker.ts";
 import { formatScenario } from "../simulation/scenario/scenario.ts";
 import { formatSpan, plural, shorten } from "../text/format.ts";
-import { type Draw, type Hung, redrawing } from "./drawn_faults.ts";
+import { type AnchoredFault, type Draw, replayDraw } from "./drawn_faults.ts";
 import {
-  annotated,
-  CLEAN_UP,
-  failureOf,
-  introduced,
+  CLEAN_UP_ADVICE,
+  failureSignatureOf,
   isRepeatOf,
   messageOf,
   NOT_REPEATED,
   violationLine,
   whyNotPassedAgain,
   whyNotRepeated,
+  withTextAppended,
+  withTextPrepended,
 } from "./failure.ts";
 import { processOf, sentenceOf } from "./processes/process_faults.ts";
 import { requestLines } from "./request_lines.ts";
@@ -31,7 +31,7 @@ const NAME_LENGTH_MAX = 100;
  * each direction for each other fault that the move could make unnecessary.
  */
 const MOVES_PER_FAULT = 10;
-const UNLIKE_THE_WORLD =
+const SIMULATION_DIFFERS =
   "If it passes outside a run: here the year is 2025, but files have real dates, and a timeout overtakes real work " +
   "such as child processes and import().";
 const STARTED_AGAIN =
@@ -43,7 +43,7 @@ interface Search {
   readonly from: number;
   /** The number of seeds that passed before the failure. */
   readonly passed: number;
-  readonly drawingOf: (seed: number) => Draw;
+  readonly drawOf: (seed: number) => Draw;
   readonly isStopped: () => boolean;
 }
 
@@ -58,20 +58,20 @@ export async function errorOf(
   // After a race with real work, a second run can fail even if no state has leaked. So the seeds
   // that passed are not used to test for leaked state.
   const known = realWork.race === null ? search : { ...search, passed: 0 };
-  const error = await explained(first, setting, run, known);
-  return realWork.race === null ? error : introduced(error, realWork.race);
+  const error = await explainFailure(first, setting, run, known);
+  return realWork.race === null ? error : withTextPrepended(error, realWork.race);
 }
 
-async function explained(
+async function explainFailure(
   first: Trial<unknown>,
   setting: Setting,
   run: Program<unknown>,
   search: Search,
 ): Promise<Error> {
   const { seed } = first.scenario;
-  const { from, passed, drawingOf, isStopped } = search;
+  const { from, passed, drawOf, isStopped } = search;
   // State that leaked from earlier runs fails under any faults, so this error skips shrinking.
-  const blamingState = (finding: string): Error =>
+  const leakedStateError = (finding: string): Error =>
     errorWith(first, setting, (faults, requests) => [
       finding,
       ...whyNotPassedAgain(),
@@ -80,27 +80,27 @@ async function explained(
       rerunLine(from, Math.max(passed, seed - from + 1)),
     ]);
   if (seed < from + passed) {
-    return blamingState(`Seed ${seed} passed, and then failed in a second run.`);
+    return leakedStateError(`Seed ${seed} passed, and then failed in a second run.`);
   }
   if (passed > 0) {
-    const control = await runTrial(withSeed(setting, from), run, drawingOf(from));
+    const control = await runTrial(withSeed(setting, from), run, drawOf(from));
     // Only the same error points to leaked state. A different error may just mean that the real
     // failure skipped the function's own clean-up.
-    if (failureOf(control) === failureOf(first)) {
-      return blamingState(
+    if (failureSignatureOf(control) === failureSignatureOf(first)) {
+      return leakedStateError(
         `Seed ${seed} fails. Seed ${from} passed earlier, but fails in the same way in a second run.`,
       );
     }
   }
 
-  const runWith = (faults: readonly Hung[]) => runTrial(setting, run, redrawing(faults));
-  const again = await runWith(hungOf(first));
+  const runWith = (faults: readonly AnchoredFault[]) => runTrial(setting, run, replayDraw(faults));
+  const again = await runWith(anchoredFaultsOf(first));
   const repeats = isRepeatOf(again, first);
-  const trial = repeats ? await shrunk(first, runWith, isStopped) : first;
+  const trial = repeats ? await shrink(first, runWith, isStopped) : first;
   const isUnfinished = isStopped() && trial.drawn.size > 0;
   // The last runs of shrinking pass. Run the failing case once more, so that the application's
   // latest logs are those of the failure.
-  if (repeats && first.drawn.size > 0) await runWith(hungOf(trial));
+  if (repeats && first.drawn.size > 0) await runWith(anchoredFaultsOf(trial));
   // The first seed fails without faults. No passing seed can rule out that a restart or an earlier
   // test left state behind, so the error mentions that cause.
   const mayBeState = repeats && passed === 0 && trial.drawn.size === 0 &&
@@ -109,8 +109,8 @@ async function explained(
     `Seed ${seed} fails with ${faults}`,
     ...isUnfinished ? [NOT_SHRUNK] : [],
     ...requests,
-    ...trial.drawn.size === 0 && routerOf() !== undefined ? [UNLIKE_THE_WORLD] : [],
-    ...mayBeState ? [STARTED_AGAIN, CLEAN_UP] : [],
+    ...trial.drawn.size === 0 && routerOf() !== undefined ? [SIMULATION_DIFFERS] : [],
+    ...mayBeState ? [STARTED_AGAIN, CLEAN_UP_ADVICE] : [],
     ...repeats ? [] : [NOT_REPEATED, ...whyNotRepeated(first, again)],
     rerunLine(seed, 1),
   ]);
@@ -129,8 +129,8 @@ function errorWith(
   setting: Setting,
   linesOf: (faults: string, requests: readonly string[]) => string[],
 ): Error {
-  const { ending, result: { violations: [violation] }, drawn, shortened, scenario, operations } =
-    trial;
+  const { ending, result, drawn, shortened, scenario, operations } = trial;
+  const [violation] = result.violations;
   const error = "error" in ending ? ending.error : new Error(violationLine(violation as Violation));
   const { seed } = scenario;
   const name = shorten(
@@ -151,13 +151,13 @@ function errorWith(
     `To watch it, open this file in the time machine: ${file ?? "(save error.scenario as one)"}`,
   ];
   const history = operations.flatMap(entriesOf);
-  return annotated(error, lines.join("\n"), { seed, faults, history, scenario: text, file });
+  return withTextAppended(error, lines.join("\n"), { seed, faults, history, scenario: text, file });
 }
 
 /** Returns a trial's faults in drawing order: by anchor, and repeated partitions first at each. */
-function hungOf({ drawn }: Trial<unknown>): Hung[] {
-  const rankOf = ({ until }: Hung): number => until === undefined ? 1 : 0;
-  return [...drawn.values()].sort((a, b) => a.request - b.request || rankOf(a) - rankOf(b));
+function anchoredFaultsOf({ drawn }: Trial<unknown>): AnchoredFault[] {
+  const rankOf = ({ endsAtRequest }: AnchoredFault): number => endsAtRequest === undefined ? 1 : 0;
+  return [...drawn.values()].sort((a, b) => a.anchorIndex - b.anchorIndex || rankOf(a) - rankOf(b));
 }
 
 /**
@@ -167,40 +167,44 @@ function hungOf({ drawn }: Trial<unknown>): Hung[] {
  * 2. Try each original fault alone, since a removed one may cause the failure by itself.
  * 3. Try the latest faults of processes alone, moved to nearby messages.
  */
-async function shrunk(
+async function shrink(
   first: Trial<unknown>,
-  runWith: (faults: readonly Hung[]) => Promise<Trial<unknown>>,
+  runWith: (faults: readonly AnchoredFault[]) => Promise<Trial<unknown>>,
   isStopped: () => boolean,
 ): Promise<Trial<unknown>> {
   let best = first;
-  const stillFails = async (faults: readonly Hung[]): Promise<boolean> => {
+  const stillFails = async (faults: readonly AnchoredFault[]): Promise<boolean> => {
     if (isStopped()) return false;
     const trial = await runWith(faults);
-    if (failureOf(trial) === failureOf(first)) best = trial;
+    if (failureSignatureOf(trial) === failureSignatureOf(first)) best = trial;
     return best === trial;
   };
   for (let size = first.drawn.size; size > 0;) {
     const before = best;
     for (let from = 0; from < best.drawn.size;) {
-      if (!await stillFails(hungOf(best).toSpliced(from, size))) from += size;
+      if (!await stillFails(anchoredFaultsOf(best).toSpliced(from, size))) from += size;
     }
-    if (size > 1 || best === before) size >>= 1;
+    // Single faults are tried again until a whole pass has removed none.
+    if (size > 1 || best === before) size = Math.floor(size / 2);
   }
-  for (const hung of first.drawn.values()) if (best.drawn.size > 1) await stillFails([hung]);
+  for (const anchored of first.drawn.values()) {
+    if (best.drawn.size > 1) await stillFails([anchored]);
+  }
   // The other faults may matter only because they add retries or end work early, which changes the
   // index of a process's decisive message. So try each process's latest fault of each kind alone,
   // first at its own message and then further and further away from it.
-  const latest = hungOf(best).filter(({ fault }) => processOf(fault) !== undefined).reverse();
-  const kindOf = ({ fault }: Hung): string => `${fault.kind} ${processOf(fault)}`;
-  const candidates = latest.filter((hung) =>
-    hung.fault.kind !== "clock-skew" &&
-    hung === latest.find((each) => kindOf(each) === kindOf(hung))
+  const latest = anchoredFaultsOf(best).filter(({ fault }) => processOf(fault) !== undefined)
+    .reverse();
+  const kindOf = ({ fault }: AnchoredFault): string => `${fault.kind} ${processOf(fault)}`;
+  const candidates = latest.filter((anchored) =>
+    anchored.fault.kind !== "clock-skew" &&
+    anchored === latest.find((each) => kindOf(each) === kindOf(anchored))
   );
   for (let by = 0; by <= MOVES_PER_FAULT * (best.drawn.size - 1); by++) {
-    for (const { fault, request: drawnAt } of candidates) {
-      for (const request of new Set([drawnAt - by, drawnAt + by])) {
-        if (request > 0 && best.drawn.size > 1) {
-          await stillFails([{ fault: { ...fault, atMs: 0 }, request }]);
+    for (const { fault, anchorIndex } of candidates) {
+      for (const moved of new Set([anchorIndex - by, anchorIndex + by])) {
+        if (moved > 0 && best.drawn.size > 1) {
+          await stillFails([{ fault: { ...fault, atMs: 0 }, anchorIndex: moved }]);
         }
       }
     }

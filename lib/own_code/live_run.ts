@@ -18,7 +18,7 @@ import type { Simulation } from "../simulation/world/simulation.ts";
 import type { ClientOutcome } from "../simulation/world/tasks.ts";
 import type { Warnings } from "./warnings.ts";
 
-type Ended = (operation: Operation, outcome: ClientOutcome | null) => void;
+type OnEnded = (operation: Operation, outcome: ClientOutcome | null) => void;
 export type Untimed<T> = T extends unknown ? Omit<T, "atMs" | "atUs"> : never;
 
 /** A handle to a pending request or timer of the program. */
@@ -28,10 +28,10 @@ export interface Wait {
    * Sets whether the run stays alive for this wait after the user's function has returned, like
    * `ref` and `unref` of a Node.js timer. A new wait keeps the run alive.
    */
-  readonly keep: (isKept: boolean) => void;
+  readonly keepAlive: (isKept: boolean) => void;
 }
 
-const NEVER: Wait = { cancel: () => {}, keep: () => {} };
+const NEVER: Wait = { cancel: () => {}, keepAlive: () => {} };
 
 export class LiveRun {
   /** The scenario that replays this run. It is complete only after {@link finish}. */
@@ -52,14 +52,14 @@ export class LiveRun {
   private readonly faults: Fault[];
   private readonly operations: ScriptedOperation[] = [];
   /** The callbacks of the requests in flight, by each request's start time in µs. */
-  private readonly requests = new Map<number, Ended>();
+  private readonly requests = new Map<number, OnEnded>();
   /** The program's timers. They have their own queue, because a replay runs without them. */
   private readonly timers = new EventQueue<() => void>();
-  private readonly uncancelled = new Set<() => void>();
+  private readonly pendingTimers = new Set<() => void>();
   /** The pending timers that are only a client's deadline for a promise of the program. */
-  private readonly limits = new Set<() => void>();
+  private readonly deadlines = new Set<() => void>();
   /** The pending timers and requests that do not keep the run alive. */
-  private readonly loose = new Set<Ended>();
+  private readonly unreferenced = new Set<OnEnded>();
   private clients = 0;
 
   constructor(given: Scenario, readonly warnings: Warnings) {
@@ -75,22 +75,24 @@ export class LiveRun {
       const ended = this.requests.get(operation.startedAt);
       this.requests.delete(operation.startedAt);
       if (this.isOver || ended === undefined) return;
-      this.at(this.world.now, () => ended(operation, outcome)).keep(!this.loose.delete(ended));
+      const wakeUp = this.at(this.world.now, () => ended(operation, outcome));
+      const wasUnreferenced = this.unreferenced.delete(ended);
+      wakeUp.keepAlive(!wasUnreferenced);
     };
   }
 
   /** True if the program has no request in flight, and no pending timer but clients' deadlines. */
   get isIdle(): boolean {
-    return this.requests.size + this.uncancelled.size === this.limits.size;
+    return this.requests.size + this.pendingTimers.size === this.deadlines.size;
   }
 
   /** The number of requests, timers and `Process.run` calls that keep the run alive. */
   get openWaits(): number {
-    return this.requests.size + this.uncancelled.size - this.loose.size + this.openCalls;
+    return this.requests.size + this.pendingTimers.size - this.unreferenced.size + this.openCalls;
   }
 
-  get hasLimits(): boolean {
-    return this.limits.size > 0;
+  get hasDeadlines(): boolean {
+    return this.deadlines.size > 0;
   }
 
   /** The earliest virtual time at which an answer or a timer can wake the program, in µs. */
@@ -111,18 +113,18 @@ export class LiveRun {
 
   /** Calls the program's next due timer or answer callback. Returns false if it was cancelled. */
   wakeNext(): boolean {
-    const act = this.timers.pop() as () => void;
-    this.limits.delete(act);
-    this.loose.delete(act);
-    const isOpen = this.uncancelled.delete(act);
-    if (isOpen) act();
+    const callback = this.timers.pop() as () => void;
+    this.deadlines.delete(callback);
+    this.unreferenced.delete(callback);
+    const isOpen = this.pendingTimers.delete(callback);
+    if (isOpen) callback();
     return isOpen;
   }
 
-  after(ms: number, act: () => void, isLimit = false): Wait {
+  after(ms: number, callback: () => void, isDeadline = false): Wait {
     if (this.isTooLate()) return NEVER;
     this.waits++;
-    return this.at(this.world.now + Math.max(0, usOf(ms)), act, isLimit);
+    return this.at(this.world.now + Math.max(0, usOf(ms)), callback, isDeadline);
   }
 
   newClient(): number {
@@ -130,7 +132,7 @@ export class LiveRun {
   }
 
   /** Sends a request in the next microsecond. Throws `ScenarioError` if the request is invalid. */
-  request(given: Untimed<ScriptedOperation>, ended: Ended): Wait {
+  request(given: Untimed<ScriptedOperation>, ended: OnEnded): Wait {
     if (this.isTooLate()) return NEVER;
     const atUs = this.world.now + 1;
     const fields = new Fields("", { atUs, ...given });
@@ -138,9 +140,13 @@ export class LiveRun {
     this.beforeRequest(operation);
     this.waits++;
     this.requests.set(atUs, ended);
-    this.world.scheduleRequest(atUs, this.operations.push(operation) - 1);
+    this.operations.push(operation);
+    this.world.scheduleRequest(atUs, this.operations.length - 1);
     this.runThrough(() => atUs);
-    return { ...NEVER, keep: (isKept) => this.keep(ended, isKept, this.requests.has(atUs)) };
+    return {
+      ...NEVER,
+      keepAlive: (isKept) => this.keepAlive(ended, isKept, this.requests.has(atUs)),
+    };
   }
 
   /** Adds a fault to the scenario, and schedules it to begin at its `atMs`. */
@@ -149,7 +155,8 @@ export class LiveRun {
       throw new RangeError(`A run can have at most ${FAULTS_MAX} faults`);
     }
     const fault = readFault(new Fields(given.kind, given), this.ids);
-    this.world.scheduleFault(fault, this.faults.push(fault) - 1);
+    this.faults.push(fault);
+    this.world.scheduleFault(fault, this.faults.length - 1);
     return fault;
   }
 
@@ -175,14 +182,14 @@ export class LiveRun {
    * Ends the active faults that `matches` selects, and records their shorter durations in the
    * scenario. Returns how many faults were ended.
    */
-  end(isMeant: (fault: Fault) => boolean): number {
+  end(matches: (fault: Fault) => boolean): number {
     if (this.isTooLate()) return 0;
     const { world } = this;
     const atUs = this.freeMoment();
     // A `priorities` fault is never ended early. Its random course depends on its duration, so a
     // shortened copy would replay differently.
     const ending = [...world.faults.active].filter(([, fault]) =>
-      ("forMs" in fault || "downMs" in fault) && fault.kind !== "priorities" && isMeant(fault)
+      ("forMs" in fault || "downMs" in fault) && fault.kind !== "priorities" && matches(fault)
     );
     world.now = atUs;
     for (const [act, fault] of ending) {
@@ -231,25 +238,29 @@ export class LiveRun {
   private shorten(fault: Fault, endUs: number): Fault {
     const lastedMs = (endUs - usOf(fault.atMs)) / US_PER_MS;
     const field = "forMs" in fault ? "forMs" : "downMs";
-    return this.faults[this.faults.indexOf(fault)] = { ...fault, [field]: lastedMs };
+    const shorter: Fault = { ...fault, [field]: lastedMs };
+    this.faults[this.faults.indexOf(fault)] = shorter;
+    return shorter;
   }
 
-  private at(atUs: number, act: () => void, isLimit = false): Wait {
-    const timer = () => act();
-    this.uncancelled.add(timer);
-    if (isLimit) this.limits.add(timer);
+  private at(atUs: number, callback: () => void, isDeadline = false): Wait {
+    const timer = () => callback();
+    this.pendingTimers.add(timer);
+    if (isDeadline) this.deadlines.add(timer);
     this.timers.push(atUs, timer);
     return {
       cancel: () => {
-        for (const set of [this.uncancelled, this.limits, this.loose]) set.delete(timer);
+        for (const set of [this.pendingTimers, this.deadlines, this.unreferenced]) {
+          set.delete(timer);
+        }
       },
-      keep: (isKept) => this.keep(timer, isKept, this.uncancelled.has(timer)),
+      keepAlive: (isKept) => this.keepAlive(timer, isKept, this.pendingTimers.has(timer)),
     };
   }
 
-  private keep(wait: Ended, isKept: boolean, isOpen: boolean): void {
-    if (isKept || !isOpen) this.loose.delete(wait);
-    else this.loose.add(wait);
+  private keepAlive(wait: OnEnded, isKept: boolean, isOpen: boolean): void {
+    if (isKept || !isOpen) this.unreferenced.delete(wait);
+    else this.unreferenced.add(wait);
   }
 
   /**

@@ -18,27 +18,30 @@ export interface Platform {
   watch(seed: number | null): void;
 }
 
-const LOOK_MS = 10;
+const POLL_MS = 10;
 
 // The real timers are captured on load, because test runners may install fake timers later.
 const { setTimeout, setImmediate, MessageChannel, performance } = globalThis as
   & typeof globalThis
   & {
-    setImmediate?: (act: () => void) => unknown;
+    setImmediate?: (callback: () => void) => unknown;
   };
 
 export const BROWSER: Platform = {
   nextTurn: () =>
     new Promise((resolve) => {
-      if (setImmediate !== undefined) return void setImmediate(resolve);
+      if (setImmediate !== undefined) {
+        setImmediate(resolve);
+        return;
+      }
       // A message channel is faster than `setTimeout`, which browsers delay by 4 ms when nested.
       const { port1, port2 } = new MessageChannel();
       port1.onmessage = () => resolve(port1.close());
       port2.postMessage(null);
     }),
   async pause(ms, isOver) {
-    for (let waitedMs = 0; waitedMs < ms && !isOver(); waitedMs += LOOK_MS) {
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    for (let waitedMs = 0; waitedMs < ms && !isOver(); waitedMs += POLL_MS) {
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
   },
   nowMs: () => performance.now(),

@@ -10,10 +10,10 @@ import type { LiveRun } from "./live_run.ts";
 
 /** The sandbox of the code that waits for the result of real work. */
 interface Waiter {
-  after(ms: number, act: () => void): unknown;
+  after(ms: number, callback: () => void): unknown;
 }
 
-interface Held {
+interface QueuedWork {
   readonly waiter: Waiter;
   /** Starts the work if it has not started yet, and resolves when it has succeeded or failed. */
   readonly finish: () => Promise<unknown>;
@@ -37,7 +37,7 @@ export class RealWork {
   hasRealSockets = false;
   /** The message that describes the run's first race with real work, or null if there was none. */
   race: string | null = null;
-  private readonly queue: Held[] = [];
+  private readonly queue: QueuedWork[] = [];
   private streak = 0;
   private slowedUntilUs = -1;
 
@@ -75,11 +75,12 @@ export class RealWork {
    * Waits for the oldest queued work to finish, and returns a function that delivers its result.
    */
   async next(): Promise<() => void> {
-    const { waiter, finish, deliver } = this.queue[0] as Held;
+    const { waiter, finish, deliver } = this.queue[0] as QueuedWork;
     await finish();
     return () => {
       this.queue.shift();
-      if (++this.streak <= STREAK.max) return deliver();
+      this.streak++;
+      if (this.streak <= STREAK.max) return deliver();
       this.slowedUntilUs = this.live.world.now + STREAK.thenMs * 1_000;
       waiter.after(STREAK.thenMs, deliver);
       this.live.warnings.add(

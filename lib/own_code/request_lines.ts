@@ -11,8 +11,8 @@ type Requests = Pick<Trial<unknown>, "operations" | "scenario" | "aborted" | "se
  * Requests that are shown as one line: they have the same sender, content and answer, and no
  * different request to their key came between them.
  */
-interface Fold {
-  readonly words: string;
+interface RequestGroup {
+  readonly description: string;
   readonly first: Operation;
   last: Operation;
   count: number;
@@ -31,29 +31,35 @@ const JITTER_MS = 10;
 /** Returns lines for the requests that most likely explain an error with the given message. */
 export function requestLines(trial: Requests, message: string): string[] {
   const { operations } = trial;
-  const isOdd = ({ id, outcome, returned }: Operation): boolean =>
+  const isUnusual = ({ id, outcome, returned }: Operation): boolean =>
     outcome !== "ok" || returned.length > 1 || trial.aborted.has(id);
-  const oddKeys = new Set(operations.filter(isOdd).map(({ key }) => key));
-  const rankOf = (each: Operation): number =>
-    (message.includes(each.key) ? 8 : 0) + (oddKeys.has(each.key) ? 4 : 0) +
-    (each.outcome === "failed" ? 0 : isOdd(each) ? 2 : isWrite(each) ? 1 : 0);
-  const folds = folded(trial).sort((a, b) => b.last.id - a.last.id);
-  const ranked = folds.toSorted((a, b) => rankOf(b.first) - rankOf(a.first));
+  const unusualKeys = new Set(operations.filter(isUnusual).map(({ key }) => key));
+  // Each criterion outweighs all later ones together. A failed request has had no effect.
+  const rankOf = (each: Operation): number => {
+    let rank = 0;
+    if (message.includes(each.key)) rank += 8;
+    if (unusualKeys.has(each.key)) rank += 4;
+    if (each.outcome === "failed") return rank;
+    if (isUnusual(each)) return rank + 2;
+    return isWrite(each) ? rank + 1 : rank;
+  };
+  const groups = groupRequests(trial).sort((a, b) => b.last.id - a.last.id);
+  const ranked = groups.toSorted((a, b) => rankOf(b.first) - rankOf(a.first));
   const written = operations.filter((each) => isWrite(each) && each.outcome === "ok");
   const lastWrites = new Map(written.map((each) => [each.key, each]));
   const chosen = new Set([
     // The latest request is always shown: its answer is the last that the function saw.
-    ...folds.slice(0, 1),
+    ...groups.slice(0, 1),
     ...ranked.filter(({ last }) => lastWrites.get(last.key) === last).slice(0, LAST_WRITES_MAX),
     ...ranked,
   ]);
   const shown = [...chosen].slice(0, LINES_MAX).sort((a, b) => a.first.id - b.first.id);
-  const told = shown.reduce((sum, { count }) => sum + count, 0);
-  if (told === 0) return [];
+  const shownCount = shown.reduce((sum, { count }) => sum + count, 0);
+  if (shownCount === 0) return [];
   return [
-    told === operations.length
-      ? `Its ${plural(told, "request")}:`
-      : `${formatCount(told)} of its ${formatCount(operations.length)} requests:`,
+    shownCount === operations.length
+      ? `Its ${plural(shownCount, "request")}:`
+      : `${formatCount(shownCount)} of its ${formatCount(operations.length)} requests:`,
     ...shown.map(({ first, last, count }) =>
       `  ${lineOf(first, trial, TEXT_LENGTH_MAX)}` +
       (count === 1 ? "" : ` (${formatCount(count)} times until ${timeOf(last)})`)
@@ -61,22 +67,24 @@ export function requestLines(trial: Requests, message: string): string[] {
   ];
 }
 
-function folded(trial: Requests): Fold[] {
-  const folds: Fold[] = [];
+function groupRequests(trial: Requests): RequestGroup[] {
+  const groups: RequestGroup[] = [];
   /** For each key, the groups that a later identical request may still join. */
-  const open = new Map<string, Fold[]>();
+  const open = new Map<string, RequestGroup[]>();
   for (const each of trial.operations) {
-    const [words, sender] = [wordsOf(each, trial, Infinity), trial.senders.get(each.id)];
-    const alike = open.get(each.key)?.filter((fold) => fold.words === words) ?? [];
-    let fold = alike.find(({ first }) => trial.senders.get(first.id) === sender);
-    if (fold === undefined) {
-      folds.push(fold = { words, first: each, last: each, count: 0 });
-      open.set(each.key, [...alike, fold]);
+    const description = describeRequest(each, trial, Infinity);
+    const sender = trial.senders.get(each.id);
+    const alike = open.get(each.key)?.filter((group) => group.description === description) ?? [];
+    let group = alike.find(({ first }) => trial.senders.get(first.id) === sender);
+    if (group === undefined) {
+      group = { description, first: each, last: each, count: 0 };
+      groups.push(group);
+      open.set(each.key, [...alike, group]);
     }
-    fold.last = each;
-    fold.count++;
+    group.last = each;
+    group.count++;
   }
-  return folds;
+  return groups;
 }
 
 /**
@@ -109,11 +117,15 @@ function timeOf({ startedAt }: Operation): string {
 
 function lineOf(operation: Operation, trial: Requests, lengthMax: number): string {
   const sender = trial.senders.get(operation.id);
-  const way = sender === undefined ? operation.node : `[${sender}] ${operation.node}`;
-  return `${timeOf(operation)}: ${way} ${wordsOf(operation, trial, lengthMax)}`;
+  const route = sender === undefined ? operation.node : `[${sender}] ${operation.node}`;
+  return `${timeOf(operation)}: ${route} ${describeRequest(operation, trial, lengthMax)}`;
 }
 
-function wordsOf(operation: Operation, { scenario, aborted }: Requests, lengthMax: number): string {
+function describeRequest(
+  operation: Operation,
+  { scenario, aborted }: Requests,
+  lengthMax: number,
+): string {
   const { id, kind, key, outcome, reason, returned, contextFrom } = operation;
   const shown = (text: string): string => shorten(text, lengthMax).replace(/\p{Cc}/gu, "·");
   const valueOf = (put: number): string => {
@@ -127,9 +139,8 @@ function wordsOf(operation: Operation, { scenario, aborted }: Requests, lengthMa
     ? shown(operation.listed?.keys.join(", ") || "no key") +
       (operation.listed?.next ? " (more pages follow)" : "")
     : returned.map(valueOf).join(" and ") || "absent";
-  const answer = `${isWrite(operation) ? "ok" : found}${
-    aborted.has(id) ? ", but the caller had aborted" : ""
-  }`;
+  const abortNote = aborted.has(id) ? ", but the caller had aborted" : "";
+  const answer = (isWrite(operation) ? "ok" : found) + abortNote;
   const end = outcome === "ok" ? answer : `${outcome} (${reason ?? "no answer"})`;
   return `${asked} → ${end}`;
 }

@@ -70,8 +70,8 @@ export function readSetting(
   const background = Object.fromEntries(
     Object.keys(BACKGROUND_OFF).map((name) => [name, real[name]]),
   );
-  const { length } = parseScenario({ nodes: fields.raw("nodes") }).nodes;
-  const n = Math.min(clusterConfig().n, length);
+  const nodeCount = parseScenario({ nodes: fields.raw("nodes") }).nodes.length;
+  const n = Math.min(clusterConfig().n, nodeCount);
   const faults = fields.raw("faults");
   const listed: unknown[] = Array.isArray(faults) ? faults : [];
   const given = parseScenario({

@@ -23,8 +23,10 @@ export function membersOf({ world }: LiveRun): string[] {
 export function whyUnsettled(live: LiveRun, underWay: ReadonlySet<Task>): string | undefined {
   const { world, run } = live;
   if (world.waiting.some((task) => underWay.has(task))) return "delayed messages are under way";
-  const bereft = world.machines.find(({ replica }) => replica?.lostRanges.length);
-  if (bereft !== undefined) return `ranges of ${bereft.id} are lost with all their owners' disks`;
+  const withLostRanges = world.machines.find(({ replica }) => replica?.lostRanges.length);
+  if (withLostRanges !== undefined) {
+    return `ranges of ${withLostRanges.id} are lost with all their owners' disks`;
+  }
   const [key] = divergentKeys(world, run.driver.keys);
   const { antiEntropyIntervalMs, hintedHandoff } = live.scenario.config;
   const noRepair = antiEntropyIntervalMs === 0 ? ", and antiEntropyIntervalMs is 0" : "";

@@ -3,12 +3,12 @@ import { publicResultOf, type Scenario, type ScenarioResult } from "../simulatio
 import type { Operation } from "../simulation/workload/history.ts";
 import type { Cluster } from "./cluster.ts";
 import {
-  annotated,
-  introduced,
   isRepeatOf,
   messageOf,
   NOT_REPEATED,
   whyNotRepeated,
+  withTextAppended,
+  withTextPrepended,
 } from "./failure.ts";
 import { BROWSER, type Platform } from "./platform.ts";
 import { requestLines } from "./request_lines.ts";
@@ -89,12 +89,14 @@ export async function simulateOn<T>(
     return { ...publicResultOf(result), value: ending.value, history, warnings };
   }
   await waitForRace(setting, LATE_MS.usual, () => realWork.race !== null);
-  if (realWork.race !== null) throw introduced(ending.error, realWork.race);
+  if (realWork.race !== null) throw withTextPrepended(ending.error, realWork.race);
   const again = await runTrial(setting, run);
   if (isRepeatOf(again, trial)) throw ending.error;
   const requests = requestLines(trial, messageOf(ending.error));
   const lines = [...requests, NOT_REPEATED, ...whyNotRepeated(trial, again)];
-  throw annotated(ending.error, lines.join("\n"), { history: operations.flatMap(entriesOf) });
+  throw withTextAppended(ending.error, lines.join("\n"), {
+    history: operations.flatMap(entriesOf),
+  });
 }
 
 /**
@@ -105,6 +107,7 @@ export function entriesOf(operation: Operation): HistoryEntry[] {
   const { client, kind, key, node, coordinator, startedAt, endedAt, reason } = operation;
   if (kind === "list") return [];
   const outcome = operation.outcome === "pending" ? "indeterminate" : operation.outcome;
-  const [startMs, endMs] = [startedAt / 1_000, endedAt / 1_000];
+  const startMs = startedAt / 1_000;
+  const endMs = endedAt / 1_000;
   return [{ client, kind, key, node, coordinator, startMs, endMs, outcome, reason }];
 }

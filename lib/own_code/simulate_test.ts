@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { CounterWriter } from "../client/mod.ts";
 import { runScenario } from "../simulation/run.ts";
 import { formatScenario, parseScenarioText } from "../simulation/scenario/scenario.ts";
-import { DRAWABLE_KINDS, drawing } from "./drawn_faults.ts";
+import { DRAWABLE_KINDS, drawForSeed } from "./drawn_faults.ts";
 import { BROWSER } from "./platform.ts";
 import { readSetting } from "./setting.ts";
 import { simulate } from "./simulate.ts";
@@ -86,7 +86,7 @@ Deno.test("simulate: the saved scenario repeats the run without the program", as
       anything,
       BROWSER,
     );
-    const trial = await runTrial(setting, anything, drawing(seed, DRAWABLE_KINDS));
+    const trial = await runTrial(setting, anything, drawForSeed(seed, DRAWABLE_KINDS));
     assert.deepEqual(
       [trial.ending, trial.result.violations],
       [{ value: undefined }, []],

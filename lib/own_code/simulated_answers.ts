@@ -3,7 +3,7 @@ import type { Reply } from "../client/host.ts";
 import { type Refusal, refused } from "../client/results.ts";
 import { CACHE_CONTROL, type HttpAnswer } from "../node_api/http/answers.ts";
 
-export type Answer =
+export type SimulatedAnswer =
   | {
     readonly reply: Reply & {
       readonly headers: ReadHeaders;
@@ -17,7 +17,7 @@ interface ReadHeaders {
   get(name: string): string | null;
 }
 
-export function replyOf({ status, content, headers }: HttpAnswer): Answer {
+export function replyOf({ status, content, headers }: HttpAnswer): SimulatedAnswer {
   const { type, body = "" } = content ?? {};
   const bytes = typeof body === "string" ? new TextEncoder().encode(body) : body;
   const all: ReadHeaders["all"] = {
@@ -32,10 +32,10 @@ export function aborted(isUnsent: boolean): Refusal {
   return refused("aborted", "the caller aborted the request", isUnsent);
 }
 
-export function broken(node: string, how: "refused" | "reset"): Refusal {
+export function connectionFailed(node: string, how: "refused" | "reset"): Refusal {
   return refused("unreachable", `${node}: connection ${how}`, how === "refused");
 }
 
-export function silence(node: string, waitMs: number): Refusal {
+export function timedOut(node: string, waitMs: number): Refusal {
   return refused("timed-out", `${node} did not answer within ${Math.round(waitMs)} ms`, false);
 }

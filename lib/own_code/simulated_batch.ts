@@ -6,15 +6,15 @@ import type { Refusal } from "../client/results.ts";
 import { BATCH_TYPE } from "../node_api/batch_limits.ts";
 import type { HttpAnswer } from "../node_api/http/answers.ts";
 import type { Line, RawLine } from "../node_api/http/batch_lines.ts";
-import { type BatchRoom, BatchRun, type LineServer } from "../node_api/http/batch_runs.ts";
+import { type BatchLimiter, BatchRun, type LineServer } from "../node_api/http/batch_runs.ts";
 import type { Wait } from "./live_run.ts";
 
 /** A callback that receives the node's answer, or the connection failure that prevented one. */
-export type End = (answer: HttpAnswer | Refusal) => void;
+export type OnAnswer = (answer: HttpAnswer | Refusal) => void;
 
 interface SimulatedServer extends Omit<LineServer, "serve"> {
-  readonly room: BatchRoom;
-  readonly send: (line: Line, end: End) => Wait;
+  readonly limiter: BatchLimiter;
+  readonly send: (line: Line, end: OnAnswer) => Wait;
 }
 
 /** The final answer to a batch. Its body is empty, as the lines have already gone to `onLines`. */
@@ -31,9 +31,9 @@ export const SERVED: HttpAnswer = {
 export function sendBatch(
   { onLines, signal }: NodeRequest,
   lines: readonly RawLine[],
-  { room, send, ...server }: SimulatedServer,
-  end: End,
-): Pick<Wait, "keep"> {
+  { limiter, send, ...server }: SimulatedServer,
+  end: OnAnswer,
+): Pick<Wait, "keepAlive"> {
   const waits = new Set<Wait>();
   let failure: Refusal | null = null;
   let mayHaveArrived = false;
@@ -41,8 +41,10 @@ export function sendBatch(
     const wait = send(line, (answer) => {
       waits.delete(wait);
       const hasFailed = "error" in answer;
-      if (hasFailed) failure ??= answer;
-      if (hasFailed) run.dropUnstarted();
+      if (hasFailed) {
+        failure ??= answer;
+        run.dropUnstarted();
+      }
       mayHaveArrived ||= !hasFailed || !answer.definite;
       answered(hasFailed ? null : answer);
       if (run.hasAnswers) {
@@ -55,12 +57,12 @@ export function sendBatch(
     });
     waits.add(wait);
   };
-  const run = new BatchRun(room, lines, { ...server, serve });
+  const run = new BatchRun(limiter, lines, { ...server, serve });
   const close = (): void => {
     signal?.removeEventListener("abort", close);
     run.close();
   };
   signal?.addEventListener("abort", close);
   run.advance();
-  return { keep: (isKept) => waits.forEach((wait) => wait.keep(isKept)) };
+  return { keepAlive: (isKept) => waits.forEach((wait) => wait.keepAlive(isKept)) };
 }

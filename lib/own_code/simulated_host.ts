@@ -19,8 +19,8 @@ import {
   refusalOfBatch,
   splitLines,
 } from "../node_api/http/batch_lines.ts";
-import { BatchRoom } from "../node_api/http/batch_runs.ts";
-import { type Asker, keyAnswer, type SealedContext } from "../node_api/http/key_answers.ts";
+import { BatchLimiter } from "../node_api/http/batch_runs.ts";
+import { type CallSource, keyAnswer, type SealedContext } from "../node_api/http/key_answers.ts";
 import {
   CONTEXT_REFUSALS,
   keyOf,
@@ -39,11 +39,17 @@ import type { Operation } from "../simulation/workload/history.ts";
 import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
 import { charactersOf, textIn } from "../text/bytes.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
-import { aborted, type Answer, broken, replyOf, silence } from "./simulated_answers.ts";
-import { type End, sendBatch, SERVED } from "./simulated_batch.ts";
+import {
+  aborted,
+  connectionFailed,
+  replyOf,
+  type SimulatedAnswer,
+  timedOut,
+} from "./simulated_answers.ts";
+import { type OnAnswer, sendBatch, SERVED } from "./simulated_batch.ts";
 
 /** The state that all clients of one run share. One client may use a context that another read. */
-export class Exchanged {
+export class SharedClientState {
   /** The value of each put, by operation id. The nodes store only that id, for the checkers. */
   readonly values = new Map<number, Pick<Version, "value" | "contentType">>();
   /**
@@ -57,7 +63,7 @@ export class Exchanged {
   /** The name of the process that sent each operation, by operation id. */
   readonly senders = new Map<number, string>();
   /** The object that limits the concurrent batch lines of each node, by node id. */
-  readonly rooms = new Map<string, BatchRoom>();
+  readonly batchLimiters = new Map<string, BatchLimiter>();
 }
 
 /** The duration of a request that never reaches the protocol core, such as `GET /ring`. */
@@ -93,7 +99,7 @@ export class SimulatedHost implements ClientHost {
 
   constructor(
     private readonly live: LiveRun,
-    private readonly exchanged: Exchanged,
+    private readonly shared: SharedClientState,
     private readonly random: SeededRandom,
   ) {
     this.client = live.newClient();
@@ -104,8 +110,8 @@ export class SimulatedHost implements ClientHost {
     return this.live.world.now / 1_000;
   }
 
-  after(ms: number, act: () => void, isLimit = false): () => void {
-    return this.live.after(ms, act, isLimit).cancel;
+  after(ms: number, callback: () => void, isDeadline = false): () => void {
+    return this.live.after(ms, callback, isDeadline).cancel;
   }
 
   newWriterId(): string {
@@ -119,14 +125,19 @@ export class SimulatedHost implements ClientHost {
   /**
    * Sends a request to the node that its URL names, by id or by host. Rejects for other addresses.
    */
-  send(request: NodeRequest): Promise<Answer> {
+  send(request: NodeRequest): Promise<SimulatedAnswer> {
     const { signal, url } = request;
     return new Promise((resolve) => {
       const target = targetOf(isUrl(url) ? url : `//${url}`);
       const node = this.nodeAt(url, target);
-      const abort = (isUnsent = false) => resolve(aborted(isUnsent));
-      if (signal?.aborted) return void this.after(0, () => abort(true));
-      const onAbort = () => (wait.keep(false), abort());
+      if (signal?.aborted) {
+        this.after(0, () => resolve(aborted(true)));
+        return;
+      }
+      const onAbort = (): void => {
+        wait.keepAlive(false);
+        resolve(aborted(false));
+      };
       const wait = this.begin(request, node, target, (answer) => {
         signal?.removeEventListener("abort", onAbort);
         resolve("error" in answer ? answer : replyOf(answer));
@@ -147,7 +158,12 @@ export class SimulatedHost implements ClientHost {
     throw new Error(why);
   }
 
-  private begin(request: NodeRequest, node: string, target: Target, end: End): Pick<Wait, "keep"> {
+  private begin(
+    request: NodeRequest,
+    node: string,
+    target: Target,
+    end: OnAnswer,
+  ): Pick<Wait, "keepAlive"> {
     return this.answerEarly(request, node, end, () => {
       if (target.path.startsWith(KV_PREFIX)) return this.sendForKey(request, node, target, end);
       if (target.path !== LIST_PATH) return this.describe(request, node, target.path);
@@ -161,10 +177,10 @@ export class SimulatedHost implements ClientHost {
    * Calls `send`, and handles the case in which it answers or refuses the request without asking
    * the protocol core. Such an early answer still arrives only if the node is up and not paused.
    */
-  private answerEarly<Sent extends Pick<Wait, "keep">>(
+  private answerEarly<Sent extends Pick<Wait, "keepAlive">>(
     request: NodeRequest,
     node: string,
-    end: End,
+    end: OnAnswer,
     send: () => HttpAnswer | Sent,
   ): Sent | Wait {
     const { live } = this;
@@ -179,10 +195,10 @@ export class SimulatedHost implements ClientHost {
     }
     const { isUp, isPaused } = live.world.machine(live.world.indexOf(node));
     const wait = isUp && isPaused
-      ? live.after(request.timeoutMs, () => end(silence(node, request.timeoutMs)))
-      : live.after(ROUND_TRIP_MS, () => end(isUp ? early : broken(node, "refused")));
+      ? live.after(request.timeoutMs, () => end(timedOut(node, request.timeoutMs)))
+      : live.after(ROUND_TRIP_MS, () => end(isUp ? early : connectionFailed(node, "refused")));
     // A client's background requests do not keep the run alive: the program never awaits them.
-    wait.keep(request.isBackground !== true);
+    wait.keepAlive(request.isBackground !== true);
     return wait;
   }
 
@@ -190,7 +206,7 @@ export class SimulatedHost implements ClientHost {
     request: NodeRequest,
     node: string,
     target: Target,
-    end: End,
+    end: OnAnswer,
   ): HttpAnswer | Wait {
     const method = METHODS[request.method];
     if (method === undefined) {
@@ -208,42 +224,53 @@ export class SimulatedHost implements ClientHost {
     request: NodeRequest,
     node: string,
     target: Target,
-    end: End,
-  ): HttpAnswer | Pick<Wait, "keep"> {
-    const { live: { world, scenario: { config } }, exchanged: { rooms }, queries } = this;
+    end: OnAnswer,
+  ): HttpAnswer | Pick<Wait, "keepAlive"> {
+    const { live, shared, queries } = this;
+    const { world } = live;
+    const { config } = live.scenario;
+    const { batchLimiters } = shared;
     const { body = new Uint8Array() } = request;
     const refusal = refusalOfBatch(headOf(request), target);
     const lines = splitLines(body);
     if (refusal !== null) return refusal;
     if ("status" in lines) return lines;
     if (lines.length === 0) return SERVED;
-    const room = rooms.get(node) ??
-      new BatchRoom(() => world.machine(world.indexOf(node)).replica?.requestsLimit ?? Infinity);
-    rooms.set(node, room);
-    const send = ({ call }: Line, end: End): Wait =>
+    const limiter = batchLimiters.get(node) ??
+      new BatchLimiter(() => world.machine(world.indexOf(node)).replica?.requestsLimit ?? Infinity);
+    batchLimiters.set(node, limiter);
+    const send = ({ call }: Line, end: OnAnswer): Wait =>
       this.answerEarly(
         request,
         node,
         end,
         () => "status" in call ? call : this.sendCall(request, node, "line", call, end),
       );
-    const server = { room, queries, decoded, requestBytesMax: config.requestBytesMax, send };
-    return room.refusalOf(lines) ?? sendBatch(request, lines, server, end);
+    const server = {
+      limiter,
+      queries,
+      decoded,
+      requestBytesMax: config.requestBytesMax,
+      send,
+    };
+    return limiter.refusalOf(lines) ?? sendBatch(request, lines, server, end);
   }
 
   private sendCall(
     request: NodeRequest,
     node: string,
-    head: Asker,
+    head: CallSource,
     asked: LineCall,
-    end: End,
+    end: OnAnswer,
   ): HttpAnswer | Wait {
-    const { live, exchanged } = this;
+    const { live, shared } = this;
     const { method, key, options, token, contentType, value: bytes } = asked;
     const context = token === null ? {} : { contextOf: this.open(key, token) };
     if (bytes.length > VALUE_BYTES_MAX) return tooLarge(bytes.length);
-    const [text, base64] = [textIn(bytes), btoa(charactersOf(bytes))];
-    const value = method !== "put" ? {} : text === null ? { valueBase64: base64 } : { value: text };
+    const text = textIn(bytes);
+    const base64 = btoa(charactersOf(bytes));
+    const valueField = text === null ? { valueBase64: base64 } : { value: text };
+    const value = method === "put" ? valueField : {};
     const act = ACTS[method][token === null ? 0 : 1];
     const given = { act, key, node, options, ...value, ...context };
     const wait = this.ask(
@@ -253,7 +280,7 @@ export class SimulatedHost implements ClientHost {
       (reply, operation) => this.answerTo(head, asked, operation, reply as ClientReply),
     );
     if (!live.isOver) {
-      exchanged.values.set(live.run.driver.history.size, { value: base64, contentType });
+      shared.values.set(live.run.driver.history.size, { value: base64, contentType });
     }
     return wait;
   }
@@ -262,7 +289,7 @@ export class SimulatedHost implements ClientHost {
     request: NodeRequest,
     node: string,
     { query }: Target,
-    end: End,
+    end: OnAnswer,
   ): HttpAnswer | Wait {
     if (METHODS[request.method] !== "get") return notAllowed(request, ["GET", "POST"]);
     const { method, prefix, start, limit, ...options } = readListRequest(
@@ -282,24 +309,24 @@ export class SimulatedHost implements ClientHost {
   private ask(
     { timeoutMs }: NodeRequest,
     given: Omit<ScriptedOperation, "atUs" | "client">,
-    end: End,
-    word: (reply: ClientReply | ListReply, operation: Operation) => HttpAnswer,
+    end: OnAnswer,
+    toAnswer: (reply: ClientReply | ListReply, operation: Operation) => HttpAnswer,
   ): Wait {
-    const { client, live, exchanged } = this;
+    const { client, live, shared } = this;
     const waitMs = Math.min(timeoutMs, DURATION_MS_MAX);
     const wait = live.request({ ...given, client, waitMs }, (operation, outcome) => {
-      if (outcome === null) end(silence(given.node, waitMs));
-      else if (outcome.kind !== "reply") end(broken(given.node, outcome.kind));
-      else end(word(outcome.reply, operation));
+      if (outcome === null) end(timedOut(given.node, waitMs));
+      else if (outcome.kind !== "reply") end(connectionFailed(given.node, outcome.kind));
+      else end(toAnswer(outcome.reply, operation));
     });
     const id = live.run.driver.history.size;
     if (live.isOver) return wait;
     // An operation stops keeping the run alive only when its caller aborts, so record the abort.
-    const keep = (isKept: boolean): void => {
-      if (!isKept) exchanged.aborted.add(id);
-      wait.keep(isKept);
+    const keepAlive = (isKept: boolean): void => {
+      if (!isKept) shared.aborted.add(id);
+      wait.keepAlive(isKept);
     };
-    return { ...wait, keep };
+    return { ...wait, keepAlive };
   }
 
   /**
@@ -308,14 +335,14 @@ export class SimulatedHost implements ClientHost {
    * key.
    */
   private open(key: string, token: string): number {
-    const context = this.exchanged.contexts.get(token);
+    const context = this.shared.contexts.get(token);
     if (context === undefined) throw new TargetError(CONTEXT_REFUSALS.unknown);
     if (context.key !== key) throw new TargetError(CONTEXT_REFUSALS.ofAnotherKey);
     return this.returnedAt.get(token) ?? context.atUs;
   }
 
   private seal({ id, key, startedAt }: Operation, context: CausalContext): SealedContext {
-    const { tokens, contexts } = this.exchanged;
+    const { tokens, contexts } = this.shared;
     const content = JSON.stringify([key, context]);
     const token = tokens.get(content) ?? `context-${id}`;
     tokens.set(content, token);
@@ -325,7 +352,7 @@ export class SimulatedHost implements ClientHost {
   }
 
   private answerTo(
-    head: Asker,
+    head: CallSource,
     asked: KeyRequest,
     operation: Operation,
     stored: ClientReply,
@@ -335,7 +362,7 @@ export class SimulatedHost implements ClientHost {
       ...stored,
       siblings: stored.siblings.map((version, i) => ({
         ...version,
-        ...this.exchanged.values.get(returned[i] ?? 0),
+        ...this.shared.values.get(returned[i] ?? 0),
       })),
     };
     return keyAnswer(head, asked, reply, {

@@ -5,13 +5,20 @@ import type { RunResult } from "../simulation/run.ts";
 import type { Scenario } from "../simulation/scenario/scenario.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import { type Cluster, clusterOf } from "./cluster.ts";
-import { type Draw, DrawnFaults, type Hung } from "./drawn_faults.ts";
+import { type AnchoredFault, type Draw, DrawnFaults } from "./drawn_faults.ts";
 import { Processes } from "./processes/processes.ts";
 import type { Setting } from "./setting.ts";
-import { Exchanged } from "./simulated_host.ts";
-import { type ServerUse, Surroundings } from "./surroundings.ts";
-import { finishRealWork, requireWithin, runOn, takeTurn, takeTurns, tidy } from "./turns.ts";
-import { type Sequel, TracedRun } from "./verdict/traced_run.ts";
+import { SharedClientState } from "./simulated_host.ts";
+import { Sandbox, type ServerUse } from "./sandbox.ts";
+import {
+  finishPendingWork,
+  finishRealWork,
+  fireResetTimers,
+  requireWithin,
+  takeTurn,
+  takeTurns,
+} from "./turns.ts";
+import { type AfterFaults, TracedRun } from "./verdict/traced_run.ts";
 
 export type Program<T, Fixture = never> = (cluster: Cluster, fixture: Fixture) => T | Promise<T>;
 
@@ -35,13 +42,13 @@ export interface Trial<T> {
   /** The faults of processes that began during the run, whether drawn or caused by the user. */
   readonly processFaults: readonly Fault[];
   /** What the function did after it ended the drawn faults, or null if it never ended them. */
-  readonly sequel: Sequel | null;
+  readonly afterFaults: AfterFaults | null;
   /** What each server of a process has done, by the server's name. */
   readonly servers: ReadonlyMap<string, ReadonlySet<ServerUse>>;
   /** Holds the first race with real work. `race` may be set after the run, when that work ends. */
   readonly realWork: { readonly race: string | null };
   /** The drawn faults that began during the run, each mapped to its anchored form. */
-  readonly drawn: ReadonlyMap<Fault, Hung>;
+  readonly drawn: ReadonlyMap<Fault, AnchoredFault>;
   /**
    * Maps each fault that the program ended early to a copy with the duration that it really had.
    */
@@ -55,84 +62,89 @@ export async function runTrial<T>(
 ): Promise<Trial<T>> {
   const { scenario, setup, limit, warnings } = setting;
   const live = new TracedRun(scenario, warnings);
-  const exchanged = new Exchanged();
-  const surroundings = new Surroundings(live, exchanged);
-  surroundings.allowsRealSockets = setting.realSockets === "warn";
-  const processes = new Processes(surroundings);
+  const shared = new SharedClientState();
+  const sandbox = new Sandbox(live, shared);
+  sandbox.allowsRealSockets = setting.realSockets === "warn";
+  const processes = new Processes(sandbox);
   for (const fault of setting.processFaults) processes.schedule(fault);
   const drawn = new DrawnFaults(live, processes, draw);
-  const cluster = clusterOf(surroundings, processes, {
+  const cluster = clusterOf(sandbox, processes, {
     begins(call) {
       drawn.stop();
       live.onRepair(call, drawn.isStopped);
     },
     returns: () => live.onRepaired(),
   });
-  let [setupRequests, tookMs] = [0, 0];
+  let setupRequests = 0;
+  let tookMs = 0;
   let returned: { readonly value: T } | undefined;
   const main = async (): Promise<void> => {
     const fixture = await setup?.(cluster);
     setupRequests = live.run.driver.history.size;
     live.beforeRequest = (request) => drawn.onRequest(request);
-    processes.onOccasion = (name, occasion, atUs) => drawn.onOccasion(name, occasion, atUs);
-    for (const { name } of processes.declared) drawn.onOccasion(name, "running", live.world.now);
+    processes.onEvent = (name, event, atUs) => drawn.onProcessEvent(name, event, atUs);
+    for (const { name } of processes.declared) {
+      drawn.onProcessEvent(name, "running", live.world.now);
+    }
     returned = { value: await program(cluster, fixture as never) };
   };
+  // The function is chained to a promise inside the sandbox, and begins when the first turn resolves it.
   let begin!: () => void;
   const start = () =>
     new Promise<void>((resolve) => begin = resolve).then(main).catch((error) =>
-      surroundings.fail(error)
+      sandbox.fail(error)
     );
-  const router = routerOf<Surroundings>();
-  void (router === undefined ? start() : router.enter(surroundings, start));
+  const router = routerOf<Sandbox>();
+  if (router === undefined) start();
+  else router.enter(sandbox, start);
   try {
-    await takeTurn(surroundings, setting, begin);
+    await takeTurn(sandbox, setting, begin);
     await takeTurns(
       live,
-      surroundings,
+      sandbox,
       setting,
       () => returned !== undefined,
       () => requireWithin(limit, live, processes),
     );
     tookMs = cluster.nowMs;
-    if (live.openWaits > 0) await runOn(live, surroundings, setting);
-    await tidy(surroundings, setting);
+    if (live.openWaits > 0) await finishPendingWork(live, sandbox, setting);
+    await fireResetTimers(sandbox, setting);
   } catch (error) {
-    surroundings.fail(error);
+    sandbox.fail(error);
   }
   drawn.stop();
   const looping = processes.declared.filter(({ isLooping }) => isLooping).map(({ name }) => name);
-  const result = await finish(surroundings, processes, setting);
+  const result = await finish(sandbox, processes, setting);
   for (const { name, isDeclared } of processes.all) {
-    if (isDeclared || surroundings.failure !== null) continue;
+    if (isDeclared || sandbox.failure !== null) continue;
     warnings.add(
       `undeclared ${name}`,
       `\`faults\` names process ${name}, which was never declared`,
     );
   }
   return {
-    ending: surroundings.failure ?? returned as { readonly value: T },
+    ending: sandbox.failure ?? returned as { readonly value: T },
     tookMs,
     result,
     operations: live.run.driver.history.operations.filter(({ healing }) => !healing),
-    aborted: exchanged.aborted,
-    senders: exchanged.senders,
+    aborted: shared.aborted,
+    senders: shared.senders,
     setupRequests,
     scenario: live.scenario,
     processes: processes.declared,
     looping,
     processFaults: processes.declared.flatMap(({ faults }) => faults.begun),
-    sequel: live.sequel,
-    servers: surroundings.servers,
-    realWork: surroundings.realWork,
-    drawn: drawn.timed,
+    afterFaults: live.afterFaults,
+    servers: sandbox.servers,
+    realWork: sandbox.realWork,
+    drawn: drawn.scheduled,
     shortened: live.shortened,
   };
 }
 
 /** Runs the program's clean-up callbacks, checks the store, and ends the main sandbox. */
 async function finish(
-  main: Surroundings,
+  main: Sandbox,
   { cleanUps }: Processes,
   setting: Setting,
 ): Promise<RunResult> {

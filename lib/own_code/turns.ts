@@ -8,7 +8,7 @@ import { formatCount, formatSpan } from "../text/format.ts";
 import type { LiveRun } from "./live_run.ts";
 import type { Processes } from "./processes/processes.ts";
 import type { Setting } from "./setting.ts";
-import type { Surroundings } from "./surroundings.ts";
+import type { Sandbox } from "./sandbox.ts";
 
 /** How long, in real time, the program may wait for something outside the simulation. */
 const OUTSIDE_MS = 1_500;
@@ -17,7 +17,7 @@ const OUTSIDE_MS = 1_500;
  * requests and timers that it may still use. Each pending wait raises the limits on requests and
  * timers by `forEachOpen`.
  */
-const AFTERWARDS = { ms: 60_000, requests: 1_000, timers: 10_000, forEachOpen: 20 };
+const PENDING_WORK_LIMITS = { ms: 60_000, requests: 1_000, timers: 10_000, forEachOpen: 20 };
 
 /**
  * Runs one turn: calls `wake`, and resolves when the program's microtasks have finished. The event
@@ -25,7 +25,7 @@ const AFTERWARDS = { ms: 60_000, requests: 1_000, timers: 10_000, forEachOpen: 2
  * between them.
  */
 export async function takeTurn(
-  { live, realWork }: Surroundings,
+  { live, realWork }: Sandbox,
   { platform }: Setting,
   wake: () => void,
 ): Promise<void> {
@@ -45,7 +45,7 @@ export async function takeTurn(
 }
 
 /** Advances to the next timer or answer, and wakes the program. False if that was cancelled. */
-function wakeNext({ live, realWork }: Surroundings, { platform }: Setting): boolean {
+function wakeNext({ live, realWork }: Sandbox, { platform }: Setting): boolean {
   platform.watch(null);
   if (live.passTime()) realWork.onTimePassed();
   platform.watch(live.scenario.seed);
@@ -56,44 +56,51 @@ function wakeNext({ live, realWork }: Surroundings, { platform }: Setting): bool
  * Delivers the results of all queued real work. A failed run does this too. Otherwise a logger in a
  * module would wait for its write for ever, and block later runs.
  */
-export async function finishRealWork(surroundings: Surroundings, setting: Setting): Promise<void> {
-  const { realWork } = surroundings;
-  while (realWork.isHolding) await takeTurn(surroundings, setting, await realWork.next());
+export async function finishRealWork(sandbox: Sandbox, setting: Setting): Promise<void> {
+  const { realWork } = sandbox;
+  while (realWork.isHolding) await takeTurn(sandbox, setting, await realWork.next());
 }
 
 /** Runs turns until the program fails or `isDone` is true. Calls `check` before time advances. */
 export async function takeTurns(
   live: LiveRun,
-  surroundings: Surroundings,
+  sandbox: Sandbox,
   setting: Setting,
   isDone: () => boolean,
   check: () => void = () => {},
 ): Promise<void> {
   const { platform, signal } = setting;
-  const { realWork } = surroundings;
-  const isOver = (): boolean => surroundings.failure !== null || isDone();
+  const { realWork } = sandbox;
+  const isOver = (): boolean => sandbox.failure !== null || isDone();
   const hasReturned = (): boolean =>
     isOver() || !live.isIdle || realWork.isHolding || signal?.aborted === true;
   for (;;) {
-    if (realWork.isHolding) await finishRealWork(surroundings, setting);
+    if (realWork.isHolding) await finishRealWork(sandbox, setting);
     if (isOver()) return;
     if (signal?.aborted) throw signal.reason;
     // If the program waits only for something outside the run, wait in real time, not virtual.
     const { isIdle } = live;
-    if (isIdle && (await platform.pause(OUTSIDE_MS, hasReturned), hasReturned())) continue;
-    await takeTurn(surroundings, setting, () => {
+    if (isIdle) {
+      await platform.pause(OUTSIDE_MS, hasReturned);
+      if (hasReturned()) continue;
+    }
+    await takeTurn(sandbox, setting, () => {
       // A real event may have woken the program just before this turn, so check its state again.
       if (isOver() || realWork.isHolding || live.isIdle !== isIdle) return;
-      do check(); while (!isOver() && !wakeNext(surroundings, setting));
+      // Cancelled timers wake nobody, so keep going until the program has been woken.
+      for (;;) {
+        check();
+        if (isOver() || wakeNext(sandbox, setting)) return;
+      }
     });
   }
 }
 
 /** Fires the pending 1 ms timers in which libraries reset their state, even after a failure. */
-export async function tidy(surroundings: Surroundings, setting: Setting): Promise<void> {
-  const { live, tidiedAtUs } = surroundings;
-  while (live.nextTimerUs <= tidiedAtUs) {
-    await takeTurn(surroundings, setting, () => wakeNext(surroundings, setting));
+export async function fireResetTimers(sandbox: Sandbox, setting: Setting): Promise<void> {
+  const { live, resetTimersDueUs } = sandbox;
+  while (live.nextTimerUs <= resetTimersDueUs) {
+    await takeTurn(sandbox, setting, () => wakeNext(sandbox, setting));
   }
 }
 
@@ -101,23 +108,21 @@ export async function tidy(surroundings: Surroundings, setting: Setting): Promis
  * Continues the run after the user's function has returned, until its pending requests and timers
  * are done or reach the limits. So an assertion behind a forgotten `await` can still fail the test.
  */
-export async function runOn(
+export async function finishPendingWork(
   live: LiveRun,
-  surroundings: Surroundings,
+  sandbox: Sandbox,
   setting: Setting,
 ): Promise<void> {
-  const { ms, requests, timers, forEachOpen } = AFTERWARDS;
+  const { ms, requests, timers, forEachOpen } = PENDING_WORK_LIMITS;
   const { history } = live.run.driver;
   const more = forEachOpen * live.openWaits;
   const endUs = live.world.now + ms * US_PER_MS;
-  const [requestsMax, waitsMax] = [
-    history.size + requests + more,
-    live.waits + requests + timers + more,
-  ];
+  const requestsMax = history.size + requests + more;
+  const waitsMax = live.waits + requests + timers + more;
   const isCutOff = (): boolean => history.size > requestsMax || live.waits > waitsMax;
   await takeTurns(
     live,
-    surroundings,
+    sandbox,
     setting,
     () => live.openWaits === 0 || live.nextWakeUs > endUs || isCutOff(),
   );
@@ -135,11 +140,11 @@ export function requireWithin(
   processes: Processes,
 ): void {
   const errorOf = (text: string): Error => {
-    const error = new Error([text, ...processes.hindrances].join(".\n"));
+    const error = new Error([text, ...processes.stallReasons].join(".\n"));
     // Drop the stack's frames. Failures are compared by them, and these would differ in a repeat.
     return Object.assign(error, { stack: String(error) });
   };
-  if (live.isIdle && !live.hasLimits) {
+  if (live.isIdle && !live.hasDeadlines) {
     const at = `Your function waits for ever: at ${
       formatSpan(live.world.now / US_PER_MS)
     } it has not ended, `;
@@ -152,14 +157,12 @@ export function requireWithin(
           "module's queue or lock that an earlier run still holds",
     );
   }
-  const past = live.waits > waits
-    ? `${formatCount(waits)} requests and timers`
-    : live.nextWakeUs > ms * US_PER_MS
-    ? `${formatSpan(ms)} of virtual time`
-    : null;
-  if (past === null) return;
+  let exceeded: string;
+  if (live.waits > waits) exceeded = `${formatCount(waits)} requests and timers`;
+  else if (live.nextWakeUs > ms * US_PER_MS) exceeded = `${formatSpan(ms)} of virtual time`;
+  else return;
   throw errorOf(
-    `Your function seems to wait for ever: it has not ended within ${past}. If it needs that ` +
+    `Your function seems to wait for ever: it has not ended within ${exceeded}. If it needs that ` +
       "long, set `durationMs` to the virtual time that it may take",
   );
 }

@@ -126,7 +126,7 @@ class Connections {
       request = this.open(outgoing, signal);
     } catch (error) {
       // The request could not even be created, for example because Deno lacks a permission.
-      onError(new NotConnected(wordsOf(error as Error)));
+      onError(new NotConnected(messageOf(error as Error)));
       return () => {};
     }
     let isSent = false;
@@ -159,7 +159,7 @@ class Connections {
       const { protocol, port } = outgoing.folder;
       explaining = new AbortController();
       const why = "errors" in error || protocol !== "https:"
-        ? wordsOf(error)
+        ? messageOf(error)
         : await explainTlsError(error, request.host, +port || 443, signal ?? explaining.signal);
       onError(new NotConnected(why));
     });
@@ -176,7 +176,10 @@ class Connections {
     signal?: AbortSignal,
   ): http.ClientRequest {
     let address = addresses.get(folder);
-    if (address === undefined) addresses.set(folder, address = urlToHttpOptions(folder));
+    if (address === undefined) {
+      address = urlToHttpOptions(folder);
+      addresses.set(folder, address);
+    }
     const { protocol, hostname, port, path, auth } = address;
     const isSecure = protocol === "https:";
     const agent = isSecure ? this.secure : this.plain;
@@ -203,14 +206,17 @@ class Connections {
  */
 async function untilUsable(socket: Socket | TLSSocket, ca: string | undefined): Promise<void> {
   const event = (name: string) => new Promise((resolve) => socket.once(name, resolve));
-  if (!("encrypted" in socket)) return void (socket.connecting && await event("connect"));
+  if (!("encrypted" in socket)) {
+    if (socket.connecting) await event("connect");
+    return;
+  }
   if (!socket.authorized && !socket.authorizationError) await event("secureConnect");
   await requireTrusted(socket, ca);
 }
 
 /** Returns an error's message. For a host with several addresses, joins the message for each. */
-function wordsOf(error: Error): string {
-  return (error as Partial<AggregateError>).errors?.map(wordsOf).join("; ") ?? error.message;
+function messageOf(error: Error): string {
+  return (error as Partial<AggregateError>).errors?.map(messageOf).join("; ") ?? error.message;
 }
 
 /**

@@ -22,13 +22,13 @@ const IS_DENO = "Deno" in globalThis;
  * True if code in a run has dispatched Deno's `unload` event to test its shutdown. Only the stack
  * distinguishes that from a real exit.
  */
-function isRehearsal(): boolean {
+function isDispatchedUnload(): boolean {
   return IS_DENO && routerOf()?.current() !== undefined &&
     !/exit \(ext:/.test(`${new Error().stack}`);
 }
 
 function onExit(): void {
-  if (Number((IS_DENO ? Deno : nodeProcess).exitCode) || isRehearsal()) return;
+  if (Number((IS_DENO ? Deno : nodeProcess).exitCode) || isDispatchedUnload()) return;
   const calls = [...underWay];
   writeSync(
     2,
@@ -57,7 +57,8 @@ export async function watchingForExit<T>(
   test: () => Promise<T>,
 ): Promise<T> {
   const call = { name, isStrict: options?.strict === true };
-  if (underWay.add(call).size === 1) listenForExit(true);
+  underWay.add(call);
+  if (underWay.size === 1) listenForExit(true);
   try {
     return await test();
   } finally {

@@ -37,7 +37,10 @@ export function watch(seed: number | null): void {
     cells: new Int32Array(new SharedArrayBuffer(8)),
     seed: new Float64Array(new SharedArrayBuffer(8)),
   };
-  if (seed === null) return void Atomics.store(shared.cells, CELLS.turn, 0);
+  if (seed === null) {
+    Atomics.store(shared.cells, CELLS.turn, 0);
+    return;
+  }
   shared.seed[0] = seed;
   Atomics.store(shared.cells, CELLS.turn, ++turns);
   if (Atomics.exchange(shared.cells, CELLS.isWatching, 1) === 1) return;

@@ -31,7 +31,7 @@ export const CONFIG_SOURCES = ["--peers", "--join", "--initial-config"];
  * Groups of mutually exclusive flags. One on the command line overrides its whole group's
  * variables.
  */
-const RIVALS = [CONFIG_SOURCES, ["--kv-token-file", "--no-kv-token"]];
+const EXCLUSIVE_GROUPS = [CONFIG_SOURCES, ["--kv-token-file", "--no-kv-token"]];
 
 const mainNameOf = (option: Option): string => ALIASES.get(option) ?? `--${option.name()}`;
 
@@ -48,8 +48,8 @@ export const VARIABLES: ReadonlyMap<string, string> = new Map(
 export function givenFlags(args: readonly string[], environment?: Environment): GivenFlags {
   const given = fromArguments(args);
   if (WITHOUT_VARIABLES.some((flag) => given.has(flag))) return given;
-  const rivals = RIVALS.filter((flags) => flags.some((flag) => given.has(flag))).flat();
-  const settled = [...given.keys(), ...rivals];
+  const excluded = EXCLUSIVE_GROUPS.filter((flags) => flags.some((flag) => given.has(flag))).flat();
+  const settled = [...given.keys(), ...excluded];
   for (const option of OPTIONS) {
     const variable = variableOf(option);
     if (!VARIABLES.has(variable) || settled.includes(mainNameOf(option))) continue;

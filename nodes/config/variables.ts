@@ -19,7 +19,7 @@ const CREDENTIALS = new Map([
 ]);
 const KNOWN = [...VARIABLES.keys(), ...CREDENTIALS.keys()];
 /** Variables that this project's tests set. They cause no warning. */
-const OF_TESTS = ["DYNAMO_FREE_PORTS_SHARE", RING_SEED_VARIABLE];
+const TEST_VARIABLES = ["DYNAMO_FREE_PORTS_SHARE", RING_SEED_VARIABLE];
 /** Matches a variable meant for a node, even in lower case or after a byte order mark. */
 const PREFIX = /^\W*DYNAMO_/i;
 const TYPOS_MAX = 2;
@@ -30,16 +30,16 @@ export function reportVariables(
 ): VariableReport {
   const names = Object.entries(given.has("--child") ? {} : environment)
     .filter(([name, value]) => PREFIX.test(name) && value.trim() !== "")
-    .filter(([name, value]) => !isServiceLink(name, value) && !OF_TESTS.includes(name))
+    .filter(([name, value]) => !isServiceLink(name, value) && !TEST_VARIABLES.includes(name))
     .map(([name]) => name).toSorted();
   const isTaken = (name: string) =>
     CREDENTIALS.has(name)
       ? !given.has(CREDENTIALS.get(name) as string)
       : given.get(VARIABLES.get(name) as string)?.source.startsWith("DYNAMO_");
-  const { taken, overridden, unknown = [] } = Object.groupBy(
-    names,
-    (name) => !KNOWN.includes(name) ? "unknown" : isTaken(name) ? "taken" : "overridden",
-  );
+  const { taken, overridden, unknown = [] } = Object.groupBy(names, (name) => {
+    if (!KNOWN.includes(name)) return "unknown";
+    return isTaken(name) ? "taken" : "overridden";
+  });
   const lists = Object.entries({ taken, overridden })
     .flatMap(([kind, list]) => list === undefined ? [] : `${kind}: ${list.join(", ")}`);
   return {

@@ -28,7 +28,7 @@ const END = -1;
 interface Held {
   readonly atUs: number;
   readonly order: number;
-  readonly act: () => void;
+  readonly callback: () => void;
 }
 
 export class DelayLine {
@@ -52,29 +52,29 @@ export class DelayLine {
   }
 
   /** Runs the callback after the delay, or at once if the delay is 0 or too many are held. */
-  after(delayMs: number, act: () => void): void {
+  after(delayMs: number, callback: () => void): void {
     if (!(delayMs > 0) || this.held.length >= HELD_MAX) {
-      act();
+      callback();
       return;
     }
-    this.hold(this.nowUs() + delayMs * 1_000, act);
+    this.hold(this.nowUs() + delayMs * 1_000, callback);
   }
 
   /**
    * Like {@link after}, but callbacks run in the order of the calls even if delays become shorter.
    * There is no limit on how many are held, because running one early would break that order.
    */
-  afterInOrder(delayMs: number, act: () => void): void {
+  afterInOrder(delayMs: number, callback: () => void): void {
     if (!(delayMs > 0) && this.held.length === 0) {
-      act();
+      callback();
       return;
     }
     this.lastInOrderUs = Math.max(this.lastInOrderUs, this.nowUs() + delayMs * 1_000);
-    this.hold(this.lastInOrderUs, act);
+    this.hold(this.lastInOrderUs, callback);
   }
 
-  private hold(atUs: number, act: () => void): void {
-    this.held.push({ atUs, order: ++this.lastOrder, act });
+  private hold(atUs: number, callback: () => void): void {
+    this.held.push({ atUs, order: ++this.lastOrder, callback });
     this.arm();
   }
 
@@ -114,7 +114,7 @@ export class DelayLine {
       const next = this.held.peek();
       if (next === undefined || next.atUs > this.nowUs() + NEAR_US) break;
       this.held.pop();
-      next.act();
+      next.callback();
     }
     this.arm();
   }

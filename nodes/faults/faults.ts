@@ -85,7 +85,8 @@ export class Faults {
     const there = { kind: "partition-oneway", from: self, to: nodes, how: "drop" } as const;
     const back = { kind: "partition-oneway", from: nodes, to: self, how: "drop" } as const;
     // A one-way partition loses only calls. The answers to calls that do arrive still get back.
-    this.cut.set(direction === "both" ? [there, back] : direction === "out" ? [there] : []);
+    if (direction === "both") this.cut.set([there, back]);
+    else this.cut.set(direction === "out" ? [there] : []);
     this.incoming.set(direction === "both" || direction === "in" ? [back] : []);
   }
 

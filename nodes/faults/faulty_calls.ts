@@ -129,7 +129,8 @@ export class FaultyCaller implements PeerCaller {
   private latencyMs({ from, to, leg }: InTransit): number {
     const { legs, zones, faults, memberOf, random } = this.options;
     // Zones are looked up for each message, because a joining node has none at its first call.
-    const [here, there] = [memberOf(from)?.zone, memberOf(to)?.zone];
+    const here = memberOf(from)?.zone;
+    const there = memberOf(to)?.zone;
     const drawnMs = (of: Legs | null | undefined): number =>
       of ? legDelayMs(of, leg, random, here !== undefined && here === there) : 0;
     return (zones?.between(here, there)?.sample(random) ?? drawnMs(legs)) + drawnMs(faults?.legs);

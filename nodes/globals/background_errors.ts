@@ -4,39 +4,41 @@
  */
 import { nodeProcess } from "./builtins.ts";
 import { isSignal } from "./process_events.ts";
-import { callingRun, excuse } from "./real_work/races.ts";
+import { callingSandbox, expectWakeUp } from "./real_work/races.ts";
 import { type Real, wrap } from "./routing.ts";
-import { runs } from "./runs.ts";
+import { sandboxContext } from "./sandbox_context.ts";
 import { emitSignal, leavesRun } from "./signals.ts";
 
 const EVENTS: readonly unknown[] = ["unhandledRejection", "uncaughtException"];
 
 /** Fails the calling code's run with the error. Returns false if no run takes the error. */
-function isTaken(error: unknown): boolean {
-  const run = runs.getStore();
+function failCallingRun(error: unknown): boolean {
+  const sandbox = sandboxContext.getStore();
   // An error after the end of the run shows a race with real work, which this call records.
-  if (run?.isOver && !run.hasExited) callingRun();
+  if (sandbox?.isOver && !sandbox.hasExited) callingSandbox();
   // After an error in a `nextTick` callback, Node.js runs the remaining callbacks only when the
   // turn is over. That late wake-up is not a race.
-  excuse(run);
-  return run?.fail(error) ?? false;
+  expectWakeUp(sandbox);
+  return sandbox?.fail(error) ?? false;
 }
 
 const EMIT: ProxyHandler<Real> = {
   apply(real, self, args) {
-    const run = runs.getStore();
+    const sandbox = sandboxContext.getStore();
     if (
-      run !== undefined && (isSignal(args[0]) || args[0] === "beforeExit") &&
-      !leavesRun(run, args[0])
+      sandbox !== undefined && (isSignal(args[0]) || args[0] === "beforeExit") &&
+      !leavesRun(sandbox, args[0])
     ) {
-      return emitSignal(run, args[0], args.slice(1));
+      return emitSignal(sandbox, args[0], args.slice(1));
     }
     // Deno's named export `exit` cannot be wrapped. It emits "exit", and then calls `Deno.exit`,
     // which is wrapped. Swallow the event, so that the test runner's listeners do not run.
-    if (args[0] === "exit" && "Deno" in globalThis && run !== undefined) {
-      return self._exiting = false;
+    if (args[0] === "exit" && "Deno" in globalThis && sandbox !== undefined) {
+      self._exiting = false;
+      return false;
     }
-    return (EVENTS.includes(args[0]) && isTaken(args[1])) || Reflect.apply(real, self, args);
+    if (EVENTS.includes(args[0]) && failCallingRun(args[1])) return true;
+    return Reflect.apply(real, self, args);
   },
 };
 
@@ -52,7 +54,7 @@ export function routeDenoErrors(): void {
   if (!("Deno" in globalThis)) return;
   for (const [type, field] of [["unhandledrejection", "reason"], ["error", "error"]] as const) {
     addEventListener(type, (event) => {
-      if (!isTaken(Reflect.get(event, field))) return;
+      if (!failCallingRun(Reflect.get(event, field))) return;
       event.preventDefault();
       event.stopImmediatePropagation();
     }, { capture: true });

@@ -1,8 +1,8 @@
 /** Makes all clocks show virtual time inside a run. Every run starts at the same clock readings. */
 import hooks from "node:perf_hooks";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { type Clock, noteReading } from "./early_readings.ts";
-import { type InRun, liveRun, type Real, routed, wrap } from "./routing.ts";
+import { type InRun, liveSandbox, type Real, routed, wrap } from "./routing.ts";
 
 /**
  * The date at which each run starts. It lies in the past, so that tokens and the like that a test
@@ -12,9 +12,9 @@ const START_MS = Date.UTC(2025, 0, 1);
 /** The uptime at which each run starts. It is not 0, which libraries take for "no reading". */
 const UPTIME_US = 1_000_000;
 
-const dateOf = (run: Surroundings): number =>
-  START_MS + Math.floor(run.readClockUs() / 1_000 + run.clockOffsetMs);
-const uptimeUs = (run: Surroundings): number => UPTIME_US + run.readClockUs();
+const dateOf = (sandbox: Sandbox): number =>
+  START_MS + Math.floor(sandbox.readClockUs() / 1_000 + sandbox.clockOffsetMs);
+const uptimeUs = (sandbox: Sandbox): number => UPTIME_US + sandbox.readClockUs();
 
 /**
  * Returns the wrapper for a clock function. `msOf` converts that clock's readings to milliseconds.
@@ -28,32 +28,33 @@ function clock(
   return {
     apply: function trap(real, self, args) {
       const reading = handler.apply?.(real, self, args);
-      if (args[0] === undefined) noteReading(liveRun(), name, msOf(reading as never), trap);
+      if (args[0] === undefined) noteReading(liveSandbox(), name, msOf(reading as never), trap);
       return reading;
     },
   };
 }
 
 const DATE: ProxyHandler<Real> = {
-  ...routed((run) => new Date(dateOf(run)).toString()),
+  ...routed((sandbox) => new Date(dateOf(sandbox)).toString()),
   // `new Date()` is not checked for time running backwards: it mostly stamps logs and fixtures.
   construct(real, args, derived) {
-    const run = args.length === 0 ? liveRun() : undefined;
-    return Reflect.construct(real, run === undefined ? args : [dateOf(run)], derived);
+    const sandbox = args.length === 0 ? liveSandbox() : undefined;
+    return Reflect.construct(real, sandbox === undefined ? args : [dateOf(sandbox)], derived);
   },
 };
 const DATE_NOW = clock("date", dateOf);
-const PERFORMANCE_NOW = clock("uptime", (run) => uptimeUs(run) / 1_000);
-const HRTIME = clock("uptime", (run, [[seconds, nanos] = [0, 0]]: [[number, number]?]) => {
-  const ns = (uptimeUs(run) - seconds * 1e6) * 1_000 - nanos;
+const PERFORMANCE_NOW = clock("uptime", (sandbox) => uptimeUs(sandbox) / 1_000);
+const HRTIME = clock("uptime", (sandbox, [since]: [[number, number]?]) => {
+  const [seconds, nanos] = since === undefined ? [0, 0] : since;
+  const ns = (uptimeUs(sandbox) - seconds * 1e6) * 1_000 - nanos;
   return [Math.floor(ns / 1e9), ns % 1e9];
 }, ([seconds, nanos]: [number, number]) => seconds * 1e3 + nanos / 1e6);
 const HRTIME_BIGINT = clock(
   "uptime",
-  (run) => BigInt(uptimeUs(run)) * 1_000n,
+  (sandbox) => BigInt(uptimeUs(sandbox)) * 1_000n,
   (ns) => Number(ns) / 1e6,
 );
-const UPTIME = routed((run) => uptimeUs(run) / 1e6);
+const UPTIME = routed((sandbox) => uptimeUs(sandbox) / 1e6);
 
 export function routeClocks(): void {
   const { process, Date: before } = globalThis;

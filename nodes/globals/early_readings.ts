@@ -13,7 +13,7 @@
  * The suspicion is dropped if the run executes the same place again, since the run has then created
  * an object of its own.
  */
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { framesBelow } from "./frames.ts";
 
 export type Clock = "date" | "uptime";
@@ -28,7 +28,7 @@ interface Reading {
 
 const ADVICE = "If that is a limiter or a cache, it goes wrong: create it inside the function";
 /** The most clock readings to inspect in each run, and between runs. Each costs a stack trace. */
-const LOOKS_MAX = 500;
+const INSPECTIONS_MAX = 500;
 /** How many frames are searched for a constructor, which may read the clock through helpers. */
 const CONSTRUCTOR_FRAMES = 3;
 
@@ -37,8 +37,8 @@ const early = new Map<string, Reading & { readonly ms: number }>();
 /** For each file, the line from which it last called `fuzz` or `simulate`. */
 const testLines = new Map<string, number>();
 /** The keys in `early` whose objects the current run has created again, so they are harmless. */
-const remade = new Set<string>();
-const looks = { outside: 0, inside: 0 };
+const recreated = new Set<string>();
+const inspections = { outside: 0, inside: 0 };
 
 function readingOf(frames: readonly NodeJS.CallSite[]): Reading {
   const file = frames[0]?.getFileName() ?? "";
@@ -58,15 +58,17 @@ function readingOf(frames: readonly NodeJS.CallSite[]): Reading {
  * does not report where a function begins, so there the outermost frame counts.
  */
 function isOfModule(frame: NodeJS.CallSite, isOutermost: boolean): boolean {
-  const [name, line] = [frame.getFunctionName() ?? "", frame.getEnclosingLineNumber?.()];
+  const name = frame.getFunctionName() ?? "";
+  const line = frame.getEnclosingLineNumber?.();
   if (name.endsWith("_compile")) return true;
   return ["", "Object.<anonymous>"].includes(name) &&
     (line === undefined ? isOutermost : line === 1);
 }
 
 export function beginReadings(): void {
-  looks.outside = looks.inside = 0;
-  remade.clear();
+  inspections.outside = 0;
+  inspections.inside = 0;
+  recreated.clear();
   if (early.size === 0) return;
   for (const frame of framesBelow(beginReadings)) {
     testLines.set(frame.getFileName() ?? "", frame.getLineNumber() ?? 0);
@@ -78,25 +80,26 @@ export function beginReadings(): void {
  * the wrapper that was called, and marks where the reader's stack begins.
  */
 export function noteReading(
-  run: Surroundings | undefined,
+  sandbox: Sandbox | undefined,
   clock: Clock,
   ms: number,
   trap: (...args: never[]) => unknown,
 ): void {
-  if (run === undefined) {
-    if (looks.outside++ < LOOKS_MAX) remember(clock, ms, readingOf(framesBelow(trap)));
+  if (sandbox === undefined) {
+    if (inspections.outside++ < INSPECTIONS_MAX) remember(clock, ms, readingOf(framesBelow(trap)));
     return;
   }
-  if (early.size === 0 || looks.inside++ >= LOOKS_MAX) return;
+  if (early.size === 0 || inspections.inside++ >= INSPECTIONS_MAX) return;
   const reading = readingOf(framesBelow(trap));
   const key = `${clock} ${reading.file}`;
   const first = early.get(key);
   if (first === undefined || ms >= first.ms) return;
-  if (first.isInConstructor ? reading.isInConstructor : `${reading.lines}` === `${first.lines}`) {
-    remade.add(key);
-  }
-  if (remade.has(key) || isStopwatch(first, reading)) return;
-  run.live.warnings.add(
+  const isSamePlace = first.isInConstructor
+    ? reading.isInConstructor
+    : `${reading.lines}` === `${first.lines}`;
+  if (isSamePlace) recreated.add(key);
+  if (recreated.has(key) || isStopwatch(first, reading)) return;
+  sandbox.live.warnings.add(
     "backwards",
     `Time has run backwards for ${first.file}, which has read the real clock outside the run, and an ` +
       `earlier time in it. ${ADVICE}`,
@@ -116,20 +119,20 @@ function remember(clock: Clock, ms: number, reading: Reading): void {
  * In a test's file, a reading is suspect only if the run reads the clock through a helper function
  * that stands between the early reading and the call that starts the run.
  */
-function isStopwatch(
-  { file, lines: [kept = 0], isInConstructor }: Reading,
-  { lines: [read = 0, caller] }: Reading,
-): boolean {
-  const called = testLines.get(file);
-  return called !== undefined && !isInConstructor &&
-    !(kept < read && read < called && caller !== undefined);
+function isStopwatch(outside: Reading, inRun: Reading): boolean {
+  const runLine = testLines.get(outside.file);
+  if (runLine === undefined || outside.isInConstructor) return false;
+  const [outsideLine = 0] = outside.lines;
+  const [readLine = 0, callerLine] = inRun.lines;
+  const isReadByHelper = outsideLine < readLine && readLine < runLine && callerLine !== undefined;
+  return !isReadByHelper;
 }
 
 /**
  * Warns of a timer that is too long. Code that waits for a real date from inside a run asks for a
  * delay of years, and Node.js treats such a delay as 1 ms.
  */
-export function warnOfOverflow({ live }: Surroundings, ms: number): void {
+export function warnOfOverflow({ live }: Sandbox, ms: number): void {
   live.warnings.add(
     "backwards",
     `Seed ${live.scenario.seed} has set a timer of ${

@@ -4,9 +4,9 @@
  * That property cannot be wrapped, so its value is swapped whenever the code of another process
  * begins to run. The user's function shares the test runner's exit code.
  */
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { Hooks } from "./hooks.ts";
-import { runs } from "./runs.ts";
+import { sandboxContext } from "./sandbox_context.ts";
 
 type Code = NodeJS.Process["exitCode"];
 
@@ -19,7 +19,7 @@ const codes = new WeakMap<object, Code>();
  * The stack of exit code owners to restore when the running callbacks return. Callbacks can nest.
  */
 const outer: object[] = [];
-const followed = new WeakSet<Surroundings>();
+const followed = new WeakSet<Sandbox>();
 
 export function currentCode(): Code {
   const { exitCode } = globalThis.process;
@@ -28,13 +28,14 @@ export function currentCode(): Code {
   return "Deno" in globalThis && (Deno.exitCode || exitCode) ? Deno.exitCode : exitCode;
 }
 
-function ownerOf(run: Surroundings | undefined): object {
-  return run?.processName === undefined ? RUNNER : run;
+function ownerOf(sandbox: Sandbox | undefined): object {
+  return sandbox?.processName === undefined ? RUNNER : sandbox;
 }
 
 function switchTo(next: object): void {
   if (next === owner) return;
-  const [saved, loaded] = [currentCode(), codes.get(next)];
+  const saved = currentCode();
+  const loaded = codes.get(next);
   codes.set(owner, saved);
   owner = next;
   if (loaded !== saved) globalThis.process.exitCode = loaded;
@@ -43,7 +44,7 @@ function switchTo(next: object): void {
 const hooks = new Hooks({
   before() {
     outer.push(owner);
-    switchTo(ownerOf(runs.getStore()));
+    switchTo(ownerOf(sandboxContext.getStore()));
   },
   after: () => switchTo(outer.pop() ?? RUNNER),
 });
@@ -54,11 +55,11 @@ export function restoreExitCode(): void {
   switchTo(RUNNER);
 }
 
-export function withExitCodeOf<T>(run: Surroundings, act: () => T): T {
+export function withExitCodeOf<T>(sandbox: Sandbox, callback: () => T): T {
   const caller = owner;
-  switchTo(ownerOf(run));
+  switchTo(ownerOf(sandbox));
   try {
-    return act();
+    return callback();
   } finally {
     switchTo(caller);
   }
@@ -69,17 +70,17 @@ export function withExitCodeOf<T>(run: Surroundings, act: () => T): T {
  * but a simulated one never does. So a non-zero code that is left when the run ends is passed on to
  * the test runner, with a warning.
  */
-export function followExitCode(run: Surroundings): void {
-  if (followed.has(run)) return;
-  followed.add(run);
-  hooks.enableFor(run.main);
-  run.onEnd(() => {
-    const code = withExitCodeOf(run, currentCode);
-    if (!run.main.isEnding || !Number(code)) return;
-    withExitCodeOf(run.main, () => globalThis.process.exitCode = code);
-    run.live.warnings.add(
+export function followExitCode(sandbox: Sandbox): void {
+  if (followed.has(sandbox)) return;
+  followed.add(sandbox);
+  hooks.enableFor(sandbox.main);
+  sandbox.onEnd(() => {
+    const code = withExitCodeOf(sandbox, currentCode);
+    if (!sandbox.main.isEnding || !Number(code)) return;
+    withExitCodeOf(sandbox.main, () => globalThis.process.exitCode = code);
+    sandbox.live.warnings.add(
       "exitCode",
-      `In seed ${run.live.scenario.seed}, process ${run.processName} has set exitCode to ${code}, which ` +
+      `In seed ${sandbox.live.scenario.seed}, process ${sandbox.processName} has set exitCode to ${code}, which ` +
         "becomes that of the test runner. A simulated process never ends by itself: let it call exit()",
     );
   });

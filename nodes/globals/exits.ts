@@ -1,11 +1,11 @@
 /**
  * Makes `process.exit` and `Deno.exit` end the calling simulated process, never the test runner.
  */
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { nodeProcess } from "./builtins.ts";
 import { currentCode, withExitCodeOf } from "./exit_code.ts";
 import { exitListenersOf } from "./process_events.ts";
-import { callingRun } from "./real_work/races.ts";
+import { callingSandbox } from "./real_work/races.ts";
 import { type InRun, routed, wrap } from "./routing.ts";
 
 /**
@@ -15,17 +15,17 @@ import { type InRun, routed, wrap } from "./routing.ts";
  */
 const THROWS_MAX = 100;
 
-const calls = new WeakMap<Surroundings, number>();
+const calls = new WeakMap<Sandbox, number>();
 
 /**
  * Runs the exit listeners, and returns the final exit code. As in a real process, a listener can
  * change the code, and a listener that calls `exit` skips the remaining ones.
  */
-function callListeners(run: Surroundings, listeners: readonly (() => void)[]): number {
+function callListeners(sandbox: Sandbox, listeners: readonly (() => void)[]): number {
   try {
     for (const listener of listeners) listener();
   } catch (error) {
-    if (!run.hasExited) run.main.fail(error);
+    if (!sandbox.hasExited) sandbox.main.fail(error);
   }
   return Number(currentCode() ?? 0);
 }
@@ -34,22 +34,23 @@ function callListeners(run: Surroundings, listeners: readonly (() => void)[]): n
  * Ends the process, and throws. JavaScript cannot be interrupted, but the error at least skips the
  * lines after the call of `exit`.
  */
-function exit(run: Surroundings, given: unknown): void {
+function exit(sandbox: Sandbox, given: unknown): void {
   const code = Number(given ?? currentCode() ?? 0);
   if (!Number.isInteger(code)) {
     throw new TypeError(`An exit code must be an integer: it is ${given}`);
   }
-  if (run !== run.main) globalThis.process.exitCode = code;
-  const listeners = exitListenersOf(run);
-  const error = run.exit(code, () => callListeners(run, listeners));
-  const count = (calls.get(run) ?? 0) + 1;
-  calls.set(run, count);
+  if (sandbox !== sandbox.main) globalThis.process.exitCode = code;
+  const listeners = exitListenersOf(sandbox);
+  const error = sandbox.exit(code, () => callListeners(sandbox, listeners));
+  const count = (calls.get(sandbox) ?? 0) + 1;
+  calls.set(sandbox, count);
   if (count <= THROWS_MAX) throw error;
 }
 
 export function routeExits(): void {
-  const inRun: InRun = (run, [code]: [unknown]) => withExitCodeOf(run, () => exit(run, code));
+  const inRun: InRun = (sandbox, [code]: [unknown]) =>
+    withExitCodeOf(sandbox, () => exit(sandbox, code));
   for (const owner of [globalThis.process, nodeProcess, globalThis.Deno]) {
-    wrap(owner, "exit", routed(inRun, callingRun));
+    wrap(owner, "exit", routed(inRun, callingSandbox));
   }
 }

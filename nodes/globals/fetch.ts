@@ -3,30 +3,30 @@
  * listen in the run, and fails with the same errors as the `fetch` of Node.js.
  */
 import { STATUS_CODES } from "node:http";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { askNode } from "./node_answers.ts";
 import { routed, wrap } from "./routing.ts";
 import { warnOfOptions } from "./sockets/options.ts";
-import { callingRun } from "./real_work/races.ts";
+import { callingSandbox } from "./real_work/races.ts";
 import { fetchFromServer, redirectOf } from "./sockets/server_fetch.ts";
 
 const REDIRECTS_MAX = 20;
 
 async function simulatedFetch(
-  run: Surroundings,
+  sandbox: Sandbox,
   args: Parameters<typeof fetch>,
 ): Promise<Response> {
   let request = new Request(...args);
   const isStream = Symbol.asyncIterator in Object(args[1]?.body);
-  warnOfOptions(run, "fetch", args[1] ?? {});
+  warnOfOptions(sandbox, "fetch", args[1] ?? {});
   for (let redirects = 0;; redirects++) {
     const [url = ""] = request.url.split("#");
-    const isNode = run.nodeAt(url) !== undefined;
+    const isNode = sandbox.nodeAt(url) !== undefined;
     // A streamed body goes to a server chunk by chunk. Send a clone, as a redirect needs it again.
     const stream = isStream && !isNode ? request.clone().body : null;
     const body = request.body && !stream ? new Uint8Array(await request.arrayBuffer()) : undefined;
-    const served = isNode ? null : await fetchFromServer(run, request, body ?? stream);
-    const response = served ?? await fetchFromNode(run, request, url, body);
+    const served = isNode ? null : await fetchFromServer(sandbox, request, body ?? stream);
+    const response = served ?? await fetchFromNode(sandbox, request, url, body);
     const next = redirectOf(request, body, response);
     if (next === null) {
       return Object.defineProperties(response, {
@@ -45,7 +45,7 @@ async function simulatedFetch(
 }
 
 function fetchFromNode(
-  run: Surroundings,
+  sandbox: Sandbox,
   { method, headers, signal }: Request,
   url: string,
   body: Uint8Array | undefined,
@@ -57,13 +57,17 @@ function fetchFromNode(
       signal.aborted ? reject(signal.reason) : resolve(
         new Response(content, { status, statusText: STATUS_CODES[status] ?? "", headers }),
       );
-    askNode(run, { method, url, headers: Object.fromEntries(headers), body, signal }, {
+    askNode(sandbox, { method, url, headers: Object.fromEntries(headers), body, signal }, {
       whole: respond,
       lines(headers, piece) {
         if (lines === undefined) {
           lines = new ReadableStream({
-            start: (controller) => void (stream = controller),
-            cancel: () => stream = undefined,
+            start(controller) {
+              stream = controller;
+            },
+            cancel() {
+              stream = undefined;
+            },
           });
           respond(200, headers, lines);
         }
@@ -85,5 +89,5 @@ function fetchFromNode(
  * Wraps `fetch`. Even a call that comes after its run has ended must not reach the real network.
  */
 export function routeFetch(): void {
-  wrap(globalThis, "fetch", routed(simulatedFetch, callingRun));
+  wrap(globalThis, "fetch", routed(simulatedFetch, callingSandbox));
 }

@@ -4,7 +4,7 @@
  */
 import { createHook } from "node:async_hooks";
 import v8 from "node:v8";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 
 interface Callbacks {
   init?(resource: object, type?: unknown): void;
@@ -14,18 +14,19 @@ interface Callbacks {
 }
 
 export class Hooks {
-  readonly runs = new Set<Surroundings>();
+  readonly mainSandboxes = new Set<Sandbox>();
   private disable = (): void => {};
 
   constructor(private readonly callbacks: Callbacks) {}
 
   /** Keeps the hooks enabled until the run with this main sandbox ends. */
-  enableFor(main: Surroundings): void {
-    if (this.runs.has(main)) return;
-    if (this.runs.add(main).size === 1) this.enable();
+  enableFor(main: Sandbox): void {
+    if (this.mainSandboxes.has(main)) return;
+    this.mainSandboxes.add(main);
+    if (this.mainSandboxes.size === 1) this.enable();
     main.onEnd(() => {
-      this.runs.delete(main);
-      if (this.runs.size === 0) this.disable();
+      this.mainSandboxes.delete(main);
+      if (this.mainSandboxes.size === 0) this.disable();
     });
   }
 

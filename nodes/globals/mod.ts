@@ -8,10 +8,10 @@
  * real function.
  */
 import { ROUTER, type Router, routerOf } from "../../lib/client/ambient.ts";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { routeDenoErrors, routeProcessErrors } from "./background_errors.ts";
 import { renewNamedImports } from "./builtins.ts";
-import { routeChance } from "./chance.ts";
+import { routeRandomness } from "./randomness.ts";
 import { routeClocks } from "./clocks.ts";
 import { beginReadings } from "./early_readings.ts";
 import { followExitCode, restoreExitCode, withExitCodeOf } from "./exit_code.ts";
@@ -19,8 +19,8 @@ import { routeExits } from "./exits.ts";
 import { routeFetch } from "./fetch.ts";
 import { routeProcessEvents } from "./process_events.ts";
 import { routeRealWork } from "./real_work/mod.ts";
-import { callingRun, watchForRaces } from "./real_work/races.ts";
-import { runs } from "./runs.ts";
+import { callingSandbox, watchForRaces } from "./real_work/races.ts";
+import { sandboxContext } from "./sandbox_context.ts";
 import { routeSignals } from "./signals.ts";
 import { routeSockets } from "./sockets/mod.ts";
 import { routeTimers } from "./timers.ts";
@@ -38,22 +38,22 @@ function refresh(): void {
 
 // Install only once: the package has two copies of this module, for `import` and for `require`.
 if (routerOf() === undefined) {
-  const router: Router<Surroundings> = {
-    current: callingRun,
-    enter(run, act) {
-      if (run === run.main) {
+  const router: Router<Sandbox> = {
+    current: callingSandbox,
+    enter(sandbox, callback) {
+      if (sandbox === sandbox.main) {
         beginReadings();
-        watchForRaces(run);
+        watchForRaces(sandbox);
       } else {
-        followExitCode(run);
+        followExitCode(sandbox);
       }
-      return withExitCodeOf(run, () => runs.run(run, act));
+      return withExitCodeOf(sandbox, () => sandboxContext.run(sandbox, callback));
     },
     refresh,
   };
   Object.defineProperty(globalThis, ROUTER, { value: router, configurable: true });
   refresh();
-  routeChance();
+  routeRandomness();
   routeRealWork();
   routeExits();
   routeSignals();

@@ -3,7 +3,7 @@ import type { NodeRequest } from "../../lib/client/http.ts";
 import { BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
 import { CACHE_CONTROL } from "../../lib/node_api/http/answers.ts";
 import { indented, isPretty } from "../../lib/node_api/http/pretty.ts";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 
 type Fields = Record<string, string>;
 
@@ -24,7 +24,7 @@ const LINES_HEADERS = { "content-type": BATCH_TYPE, "cache-control": CACHE_CONTR
  * addresses no node.
  */
 export async function askNode(
-  run: Surroundings,
+  sandbox: Sandbox,
   request: Pick<NodeRequest, "url" | "headers" | "body" | "signal"> & { readonly method: string },
   receiver: Receiver,
 ): Promise<void> {
@@ -34,13 +34,11 @@ export async function askNode(
     hasLines = true;
     receiver.lines({ ...LINES_HEADERS, ...id }, piece);
   };
-  const answer = await run.send({ ...request, timeoutMs: TIMEOUT_MS, onLines } as NodeRequest);
+  const answer = await sandbox.send({ ...request, timeoutMs: TIMEOUT_MS, onLines } as NodeRequest);
   if ("error" in answer) {
     const { error: { code, message }, definite } = answer;
-    return receiver.fail(
-      code === "timed-out" ? "ETIMEDOUT" : definite ? "ECONNREFUSED" : "ECONNRESET",
-      message,
-    );
+    if (code === "timed-out") return receiver.fail("ETIMEDOUT", message);
+    return receiver.fail(definite ? "ECONNREFUSED" : "ECONNRESET", message);
   }
   if (hasLines) return receiver.endOfLines();
   const { status, bytes: plain, headers: { all } } = answer.reply;

@@ -7,62 +7,66 @@
  */
 import { EventEmitter } from "node:events";
 import { constants } from "node:os";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { nodeProcess } from "./builtins.ts";
 import { currentCode } from "./exit_code.ts";
 import { framesBelow } from "./frames.ts";
-import { callingRun, excuse } from "./real_work/races.ts";
+import { callingSandbox, expectWakeUp } from "./real_work/races.ts";
 import { type InRun, type Real, routed, scopeIn, wrap } from "./routing.ts";
-import { runs } from "./runs.ts";
+import { sandboxContext } from "./sandbox_context.ts";
 
 interface RunEvents {
   /** The private emitter of each sandbox: the user's function, and every start of a process. */
-  readonly emitters: Map<Surroundings, EventEmitter>;
+  readonly emitters: Map<Sandbox, EventEmitter>;
   /** The names of the events that any sandbox of the run has ever listened for. */
-  readonly awaited: Set<unknown>;
+  readonly listenedFor: Set<unknown>;
 }
 
 const ERRORS = /^(uncaughtException|unhandledRejection)$/;
 const ENDS = /^(exit|beforeExit)$/;
-const OF_DENO = /^(error|unhandledrejection|unload|beforeunload)$/;
+const DENO_EVENTS = /^(error|unhandledrejection|unload|beforeunload)$/;
 
 /**
  * The signal listeners that the application's own modules have added outside a run. Those of the
  * test runner and of libraries are not included.
  */
-const ofModules = new EventEmitter().setMaxListeners(0);
-const eventsByRun = new WeakMap<Surroundings, RunEvents>();
+const moduleListeners = new EventEmitter().setMaxListeners(0);
+const eventsByRun = new WeakMap<Sandbox, RunEvents>();
 /**
  * The exit listeners of processes that were still running when their run ended. They are called
  * when the test runner exits, since they may remove temporary files.
  */
-const leftOver: (() => void)[] = [];
+const deferredExitListeners: (() => void)[] = [];
 
 export function isSignal(event: unknown): boolean {
   return Object.hasOwn(constants.signals, String(event));
 }
 
-export function eventsOf({ main }: Surroundings): RunEvents {
-  const events = eventsByRun.get(main) ?? { emitters: new Map(), awaited: new Set() };
+export function eventsOf({ main }: Sandbox): RunEvents {
+  const events = eventsByRun.get(main) ?? { emitters: new Map(), listenedFor: new Set() };
   eventsByRun.set(main, events);
   return events;
 }
 
-function emitterOf(run: Surroundings): EventEmitter {
-  const { emitters, awaited } = eventsOf(run);
-  const known = emitters.get(run);
+function emitterOf(sandbox: Sandbox): EventEmitter {
+  const { emitters, listenedFor } = eventsOf(sandbox);
+  const known = emitters.get(sandbox);
   if (known !== undefined) return known;
   const emitter = new EventEmitter().setMaxListeners(0).on(
     "newListener",
-    (name) => awaited.add(name),
+    (name) => listenedFor.add(name),
   );
-  emitters.set(run, emitter);
-  if (run !== run.main) run.onEnd(() => run.main.isEnding && leaveExitListeners(run));
+  emitters.set(sandbox, emitter);
+  if (sandbox !== sandbox.main) {
+    sandbox.onEnd(() => {
+      if (sandbox.main.isEnding) deferExitListeners(sandbox);
+    });
+  }
   return emitter;
 }
 
-export function exitListenersOf(run: Surroundings): (() => void)[] {
-  const listeners = (event: string) => emitterOf(run).listeners(event);
+export function exitListenersOf(sandbox: Sandbox): (() => void)[] {
+  const listeners = (event: string) => emitterOf(sandbox).listeners(event);
   return [
     ...listeners("exit").map((each) => () => each.call(nodeProcess, Number(currentCode() ?? 0))),
     ...listeners("unload").map((each) => () => each(new Event("unload"))),
@@ -73,29 +77,29 @@ export function exitListenersOf(run: Surroundings): (() => void)[] {
  * Defers a process's exit listeners until the test runner exits. They then run in the process's
  * ended sandbox, where they cannot change the test runner's exit code.
  */
-function leaveExitListeners(run: Surroundings): void {
-  for (const listener of exitListenersOf(run)) {
-    if (leftOver.length === 0) {
-      runs.run(
+function deferExitListeners(sandbox: Sandbox): void {
+  for (const listener of exitListenersOf(sandbox)) {
+    if (deferredExitListeners.length === 0) {
+      sandboxContext.run(
         undefined,
-        () => globalThis.process.on("exit", () => leftOver.forEach((call) => call())),
+        () => globalThis.process.on("exit", () => deferredExitListeners.forEach((call) => call())),
       );
     }
-    leftOver.push(() => {
-      excuse(run);
-      scopeIn(run)(listener);
+    deferredExitListeners.push(() => {
+      expectWakeUp(sandbox);
+      scopeIn(sandbox)(listener);
     });
   }
 }
 
 export function listenersOfModules(event: string): Real[] {
-  return ofModules.rawListeners(event) as Real[];
+  return moduleListeners.rawListeners(event) as Real[];
 }
 
 /** Returns the caller's sandbox if sandboxes keep their own listeners for this event. */
-function ownerOf([event, listener]: unknown[]): Surroundings | undefined {
+function ownerOf([event, listener]: unknown[]): Sandbox | undefined {
   const isOwn = isSignal(event) || ERRORS.test(String(event)) || ENDS.test(String(event));
-  return isOwn && typeof listener !== "object" ? runs.getStore() : undefined;
+  return isOwn && typeof listener !== "object" ? sandboxContext.getStore() : undefined;
 }
 
 /**
@@ -104,17 +108,18 @@ function ownerOf([event, listener]: unknown[]): Surroundings | undefined {
 function adding(method: "on" | "prependListener"): ProxyHandler<Real> {
   return {
     apply: function add(real, self, args: [string, Real]): unknown {
-      const [run, event] = [ownerOf(args), String(args[0])];
-      if (run !== undefined) {
-        emitterOf(run)[method](...args);
-        if (run !== run.main || ERRORS.test(event)) return self;
+      const sandbox = ownerOf(args);
+      const event = String(args[0]);
+      if (sandbox !== undefined) {
+        emitterOf(sandbox)[method](...args);
+        if (sandbox !== sandbox.main || ERRORS.test(event)) return self;
         // The user's function is part of the test runner, so it also listens for real signals and
         // the real exit. Register that outside the run, where `exit` ends the runner. Otherwise
         // Ctrl-C would not work.
-        return runs.run(undefined, Reflect.apply, real, self, args);
+        return sandboxContext.run(undefined, Reflect.apply, real, self, args);
       }
       const result = Reflect.apply(real, self, args);
-      if (isSignal(event) && isApplication(framesBelow(add))) ofModules[method](...args);
+      if (isSignal(event) && isApplication(framesBelow(add))) moduleListeners[method](...args);
       return result;
     },
   };
@@ -142,14 +147,14 @@ function remove(emitter: EventEmitter, event: string, listener?: Real): boolean 
  */
 const REMOVE: ProxyHandler<Real> = {
   apply(real, self, args: [string, Real?]) {
-    const run = ownerOf(args);
-    if (run?.processName !== undefined) {
-      if (remove(emitterOf(run), ...args) || args[1] === undefined) return self;
-    } else if (run !== undefined) {
-      for (const emitter of eventsOf(run).emitters.values()) remove(emitter, ...args);
+    const sandbox = ownerOf(args);
+    if (sandbox?.processName !== undefined) {
+      if (remove(emitterOf(sandbox), ...args) || args[1] === undefined) return self;
+    } else if (sandbox !== undefined) {
+      for (const emitter of eventsOf(sandbox).emitters.values()) remove(emitter, ...args);
     }
-    remove(ofModules, ...args);
-    return runs.run(undefined, Reflect.apply, real, self, args);
+    remove(moduleListeners, ...args);
+    return sandboxContext.run(undefined, Reflect.apply, real, self, args);
   },
 };
 
@@ -159,13 +164,13 @@ const REMOVE: ProxyHandler<Real> = {
 function listing(method: "listeners" | "rawListeners" | "listenerCount"): ProxyHandler<Real> {
   return {
     apply(real, self, args: [string]) {
-      const run = ownerOf(args);
-      if (run === undefined) return Reflect.apply(real, self, args);
-      if (run !== run.main) return emitterOf(run)[method](...args);
-      const hidden = [...eventsOf(run).emitters]
-        .filter(([each]) => !each.hasEnded && (each !== run || ERRORS.test(args[0])))
+      const sandbox = ownerOf(args);
+      if (sandbox === undefined) return Reflect.apply(real, self, args);
+      if (sandbox !== sandbox.main) return emitterOf(sandbox)[method](...args);
+      const hidden = [...eventsOf(sandbox).emitters]
+        .filter(([each]) => !each.hasEnded && (each !== sandbox || ERRORS.test(args[0])))
         .map(([, emitter]) => emitter[method](...args));
-      const all = [runs.run(undefined, Reflect.apply, real, self, args), ...hidden];
+      const all = [sandboxContext.run(undefined, Reflect.apply, real, self, args), ...hidden];
       return method === "listenerCount" ? all.reduce((sum, count) => sum + count) : all.flat();
     },
   };
@@ -175,27 +180,27 @@ function listing(method: "listeners" | "rawListeners" | "listenerCount"): ProxyH
  * Adds a listener to Deno's real global object, where a test may dispatch events to it. Listeners
  * for errors and unloading are removed again when their sandbox ends.
  */
-const addEventListenerInRun: InRun = (run, args: Parameters<typeof addEventListener>, real) => {
+const addEventListenerInRun: InRun = (sandbox, args: Parameters<typeof addEventListener>, real) => {
   const [type, listener] = args;
   real(...args);
-  if (!OF_DENO.test(type) || (run === run.main && type.endsWith("unload"))) return;
-  if (type === "unload" && typeof listener === "function") emitterOf(run).on(type, listener);
-  run.onEnd(() => runs.run(undefined, () => removeEventListener(...args)));
+  if (!DENO_EVENTS.test(type) || (sandbox === sandbox.main && type.endsWith("unload"))) return;
+  if (type === "unload" && typeof listener === "function") emitterOf(sandbox).on(type, listener);
+  sandbox.onEnd(() => sandboxContext.run(undefined, () => removeEventListener(...args)));
 };
 
-const removeEventListenerInRun: InRun = (run, args: [string, unknown], real) => {
+const removeEventListenerInRun: InRun = (sandbox, args: [string, unknown], real) => {
   const [type, listener] = args;
   real(...args);
   if (type === "unload" && typeof listener === "function") {
-    emitterOf(run).off(type, listener as Real);
+    emitterOf(sandbox).off(type, listener as Real);
   }
 };
 
-const setCaptureCallback: InRun = (run, [callback]: [unknown], real) => {
+const setCaptureCallback: InRun = (sandbox, [callback]: [unknown], real) => {
   // Clear the callback first: another process may have set one, and Node.js refuses a second.
   real(null);
   real(callback);
-  run.onEnd(() => real(null));
+  sandbox.onEnd(() => real(null));
 };
 
 export function routeProcessEvents(): void {
@@ -209,8 +214,8 @@ export function routeProcessEvents(): void {
     wrap(owner, "setUncaughtExceptionCaptureCallback", routed(setCaptureCallback));
   }
   if (!("Deno" in globalThis)) return;
-  wrap(globalThis, "addEventListener", routed(addEventListenerInRun, callingRun));
-  wrap(globalThis, "removeEventListener", routed(removeEventListenerInRun, callingRun));
+  wrap(globalThis, "addEventListener", routed(addEventListenerInRun, callingSandbox));
+  wrap(globalThis, "removeEventListener", routed(removeEventListenerInRun, callingSandbox));
   wrap(Deno, "addSignalListener", adding("on"));
   wrap(Deno, "removeSignalListener", REMOVE);
 }

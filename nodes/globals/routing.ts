@@ -1,16 +1,16 @@
 /** Wraps global functions. A call from inside a run is simulated, and any other call is real. */
 import { AsyncResource } from "node:async_hooks";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { withExitCodeOf } from "./exit_code.ts";
-import { callingRun } from "./real_work/races.ts";
-import { runs } from "./runs.ts";
+import { callingSandbox } from "./real_work/races.ts";
+import { sandboxContext } from "./sandbox_context.ts";
 
 export type Real = (...args: unknown[]) => unknown;
 /**
  * Simulates a call that came from a sandbox. `real` calls the original function outside the run,
  * because the original may itself use wrapped functions.
  */
-export type InRun = (run: Surroundings, args: never, real: Real) => unknown;
+export type InRun = (sandbox: Sandbox, args: never, real: Real) => unknown;
 
 const wrappers = new WeakSet<object>();
 
@@ -18,22 +18,22 @@ const wrappers = new WeakSet<object>();
  * Returns the calling code's sandbox, unless its run is over. A real socket or file may outlive the
  * run that opened it, and must then get the real timers again.
  */
-export function liveRun(): Surroundings | undefined {
-  const run = callingRun();
-  return run?.isOver ? undefined : run;
+export function liveSandbox(): Sandbox | undefined {
+  const sandbox = callingSandbox();
+  return sandbox?.isOver ? undefined : sandbox;
 }
 
 /** Runs a callback of the application in its sandbox. If the callback throws, the run fails. */
-export type Scope = (act: () => unknown) => void;
+export type Scope = (callback: () => unknown) => void;
 
 /** Returns a `Scope` for a sandbox. It also restores the application's current async contexts. */
-export function scopeIn(run: Surroundings): Scope {
-  const context = runs.run(run, () => new AsyncResource("DynamoSimulator"));
-  return (act) => {
+export function scopeIn(sandbox: Sandbox): Scope {
+  const context = sandboxContext.run(sandbox, () => new AsyncResource("DynamoSimulator"));
+  return (callback) => {
     try {
-      context.runInAsyncScope(withExitCodeOf, undefined, run, act);
+      context.runInAsyncScope(withExitCodeOf, undefined, sandbox, callback);
     } catch (error) {
-      run.fail(error);
+      sandbox.fail(error);
     }
   };
 }
@@ -68,16 +68,16 @@ export function wrap(
  */
 export function routed(
   inRun: InRun,
-  runOf: (args: unknown[]) => Surroundings | undefined = liveRun,
+  sandboxOf: (args: unknown[]) => Sandbox | undefined = liveSandbox,
 ): ProxyHandler<Real> {
   return {
     apply(real, self, args) {
-      const run = runOf(args);
-      if (run === undefined) return Reflect.apply(real, self, args);
+      const sandbox = sandboxOf(args);
+      if (sandbox === undefined) return Reflect.apply(real, self, args);
       return inRun(
-        run,
+        sandbox,
         args as never,
-        (...given) => runs.run(undefined, Reflect.apply, real, self, given),
+        (...given) => sandboxContext.run(undefined, Reflect.apply, real, self, given),
       );
     },
   };

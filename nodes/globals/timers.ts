@@ -3,10 +3,10 @@
  * `node:timers/promises`, and `AbortSignal.timeout`.
  */
 import { promisify } from "node:util";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { promises, timers } from "./builtins.ts";
 import { warnOfOverflow } from "./early_readings.ts";
-import { liveRun, type Real, routed, wrap } from "./routing.ts";
+import { liveSandbox, type Real, routed, wrap } from "./routing.ts";
 import { undiciTimer } from "./sockets/undici.ts";
 import { VirtualTimer } from "./virtual_timer.ts";
 
@@ -21,26 +21,31 @@ interface TimerOptions {
 const IMMEDIATE_MS = 0.05;
 
 /** Returns a timer's delay as Node.js reads it: whole milliseconds, and 1 if out of range. */
-function delayOf(run: Surroundings, given: unknown): number {
+function delayOf(sandbox: Sandbox, given: unknown): number {
   const ms = Math.trunc(Number(given));
-  if (ms >= 2 ** 31 && ms < Infinity) warnOfOverflow(run, ms);
+  if (ms >= 2 ** 31 && ms < Infinity) warnOfOverflow(sandbox, ms);
   return ms >= 1 && ms < 2 ** 31 ? ms : 1;
 }
 
 function timer(
-  run: Surroundings,
+  sandbox: Sandbox,
   ms: number,
-  act: unknown,
+  callback: unknown,
   args: unknown[],
   repeats = false,
 ): VirtualTimer {
-  if (typeof act !== "function") throw new TypeError("A timer's callback must be a function");
-  const started: VirtualTimer = new VirtualTimer(run, ms, () => act.apply(started, args), repeats);
+  if (typeof callback !== "function") throw new TypeError("A timer's callback must be a function");
+  const started: VirtualTimer = new VirtualTimer(
+    sandbox,
+    ms,
+    () => callback.apply(started, args),
+    repeats,
+  );
   return started;
 }
 
 function pause(
-  run: Surroundings,
+  sandbox: Sandbox,
   ms: number,
   value: unknown,
   options: TimerOptions = {},
@@ -52,7 +57,7 @@ function pause(
       const error = new Error("The operation was aborted", { cause: signal?.reason });
       reject(Object.assign(error, { name: "AbortError", code: "ABORT_ERR" }));
     };
-    const started = new VirtualTimer(run, ms, () => {
+    const started = new VirtualTimer(sandbox, ms, () => {
       signal?.removeEventListener("abort", abort);
       resolve(value);
     });
@@ -63,13 +68,13 @@ function pause(
 }
 
 async function* ticks(
-  run: Surroundings,
+  sandbox: Sandbox,
   ms: number,
   value: unknown,
   options?: TimerOptions,
 ): AsyncGenerator {
-  for (let dueMs = run.readClockUs() / 1_000 + ms;; dueMs += ms) {
-    yield await pause(run, dueMs - run.readClockUs() / 1_000, value, options);
+  for (let dueMs = sandbox.readClockUs() / 1_000 + ms;; dueMs += ms) {
+    yield await pause(sandbox, dueMs - sandbox.readClockUs() / 1_000, value, options);
   }
 }
 
@@ -83,13 +88,15 @@ function promisified(name: "setTimeout" | "setImmediate"): ProxyHandler<Real> {
  */
 const CLEAR: ProxyHandler<Real> = {
   apply(real, self, args) {
-    const virtual = VirtualTimer.of(args[0], liveRun());
-    return virtual === undefined ? Reflect.apply(real, self, args) : void virtual.close();
+    const virtual = VirtualTimer.of(args[0], liveSandbox());
+    if (virtual === undefined) return Reflect.apply(real, self, args);
+    virtual.close();
+    return undefined;
   },
 };
 
-const TIMEOUT = routed((run, [act, ms, ...args]: unknown[]) =>
-  timer(run, delayOf(run, ms), act, args)
+const TIMEOUT = routed((sandbox, [callback, ms, ...args]: unknown[]) =>
+  timer(sandbox, delayOf(sandbox, ms), callback, args)
 );
 
 const WITH_CALLBACKS = Object.entries<ProxyHandler<Real>>({
@@ -98,11 +105,13 @@ const WITH_CALLBACKS = Object.entries<ProxyHandler<Real>>({
     ...promisified("setTimeout"),
   },
   setImmediate: {
-    ...routed((run, [act, ...args]: unknown[]) => timer(run, IMMEDIATE_MS, act, args)),
+    ...routed((sandbox, [callback, ...args]: unknown[]) =>
+      timer(sandbox, IMMEDIATE_MS, callback, args)
+    ),
     ...promisified("setImmediate"),
   },
-  setInterval: routed((run, [act, ms, ...args]: unknown[]) =>
-    timer(run, delayOf(run, ms), act, args, true)
+  setInterval: routed((sandbox, [callback, ms, ...args]: unknown[]) =>
+    timer(sandbox, delayOf(sandbox, ms), callback, args, true)
   ),
   clearTimeout: CLEAR,
   clearImmediate: CLEAR,
@@ -112,22 +121,26 @@ const WITH_CALLBACKS = Object.entries<ProxyHandler<Real>>({
 type Paused = [ms: unknown, value: unknown, options?: TimerOptions];
 
 const WITH_PROMISES = Object.entries({
-  setTimeout: routed((run, [ms, ...rest]: Paused) => pause(run, delayOf(run, ms), ...rest)),
-  setInterval: routed((run, [ms, ...rest]: Paused) => ticks(run, delayOf(run, ms), ...rest)),
-  setImmediate: routed((run, args: [unknown, TimerOptions?]) =>
-    pause(run, IMMEDIATE_MS, args[0], args[1])
+  setTimeout: routed((sandbox, [ms, ...rest]: Paused) =>
+    pause(sandbox, delayOf(sandbox, ms), ...rest)
+  ),
+  setInterval: routed((sandbox, [ms, ...rest]: Paused) =>
+    ticks(sandbox, delayOf(sandbox, ms), ...rest)
+  ),
+  setImmediate: routed((sandbox, args: [unknown, TimerOptions?]) =>
+    pause(sandbox, IMMEDIATE_MS, args[0], args[1])
   ),
 });
-const WAIT = routed((run, [ms, options]: [unknown, TimerOptions?]) =>
-  pause(run, delayOf(run, ms), undefined, options)
+const WAIT = routed((sandbox, [ms, options]: [unknown, TimerOptions?]) =>
+  pause(sandbox, delayOf(sandbox, ms), undefined, options)
 );
-const YIELD = routed((run) => pause(run, IMMEDIATE_MS, undefined));
+const YIELD = routed((sandbox) => pause(sandbox, IMMEDIATE_MS, undefined));
 
-const SIGNAL = routed((run, [ms]: [number], real) => {
+const SIGNAL = routed((sandbox, [ms]: [number], real) => {
   if (!Number.isSafeInteger(ms) || ms < 0) return real(ms);
   const controller = new AbortController();
   const reason = () => new DOMException("The operation was aborted due to timeout", "TimeoutError");
-  new VirtualTimer(run, Math.max(1, ms), () => controller.abort(reason())).unref();
+  new VirtualTimer(sandbox, Math.max(1, ms), () => controller.abort(reason())).unref();
   return controller.signal;
 });
 
@@ -135,9 +148,13 @@ const SIGNAL = routed((run, [ms]: [number], real) => {
  * Queues a microtask with a promise. Some fake timers would hold the microtask back, and if a
  * native microtask throws, Node.js forgets which run it belonged to.
  */
-const MICROTASK = routed((run, [act, ...args]: [Real, ...unknown[]]) => {
-  Promise.resolve().then(() => void act(...args)).catch((error) => {
-    if (!run.fail(error)) throw error;
+const MICROTASK = routed((sandbox, [callback, ...args]: [Real, ...unknown[]]) => {
+  // The callback's result is dropped, so that a promise which it returns is not awaited.
+  const call = (): void => {
+    callback(...args);
+  };
+  Promise.resolve().then(call).catch((error) => {
+    if (!sandbox.fail(error)) throw error;
   });
 });
 

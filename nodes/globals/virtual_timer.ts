@@ -3,42 +3,42 @@
  * methods of a Node.js timer.
  */
 import type { Wait } from "../../lib/own_code/live_run.ts";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { scopeIn } from "./routing.ts";
 
 /** The first numeric id of a virtual timer, far above the ids of real and fake timers. */
 const FIRST_NUMBER = 2 ** 50;
 /** For each sandbox, the timers that were converted to a numeric id, in the order of those ids. */
-const numbered = new WeakMap<Surroundings, VirtualTimer[]>();
+const numbered = new WeakMap<Sandbox, VirtualTimer[]>();
 
 export class VirtualTimer {
-  readonly #run: Surroundings;
+  readonly #sandbox: Sandbox;
   readonly #ms: number;
   /** The time at which this timer is due if it is a one-shot timer of 1 ms. Otherwise -1. */
-  readonly #briefDueUs: number;
+  readonly #resetDueUs: number;
   readonly #fire: () => void;
   /** The timer's entry in the run's queue. Null once the timer has been cleared. */
   #wait: Wait | null;
   #hasRef = true;
   #number: number | undefined;
 
-  constructor(run: Surroundings, ms: number, act: () => void, repeats = false) {
-    this.#run = run;
+  constructor(sandbox: Sandbox, ms: number, callback: () => void, repeats = false) {
+    this.#sandbox = sandbox;
     this.#ms = ms;
-    this.#briefDueUs = !repeats && ms === 1 ? run.readClockUs() + 1_000 : -1;
-    const scope = scopeIn(run);
+    this.#resetDueUs = !repeats && ms === 1 ? sandbox.readClockUs() + 1_000 : -1;
+    const scope = scopeIn(sandbox);
     this.#fire = () => {
       if (repeats) this.refresh();
-      scope(act);
+      scope(callback);
     };
-    this.#wait = run.after(ms, this.#fire);
+    this.#wait = sandbox.after(ms, this.#fire);
   }
 
   /** Returns the virtual timer for a handle or a numeric id, or undefined for a real timer. */
-  static of(handle: unknown, run: Surroundings | undefined): VirtualTimer | undefined {
+  static of(handle: unknown, sandbox: Sandbox | undefined): VirtualTimer | undefined {
     if (handle instanceof VirtualTimer) return handle;
-    if (run === undefined || typeof handle === "object") return undefined;
-    return numbered.get(run)?.[Number(handle) - FIRST_NUMBER];
+    if (sandbox === undefined || typeof handle === "object") return undefined;
+    return numbered.get(sandbox)?.[Number(handle) - FIRST_NUMBER];
   }
 
   hasRef(): boolean {
@@ -46,22 +46,24 @@ export class VirtualTimer {
   }
 
   ref(): this {
-    this.#wait?.keep(this.#hasRef = true);
+    if (this.#wait !== null) this.#hasRef = true;
+    this.#wait?.keepAlive(true);
     return this;
   }
 
   unref(): this {
-    this.#wait?.keep(this.#hasRef = false);
-    const { main } = this.#run;
-    main.tidiedAtUs = Math.max(main.tidiedAtUs, this.#briefDueUs);
+    if (this.#wait !== null) this.#hasRef = false;
+    this.#wait?.keepAlive(false);
+    const { main } = this.#sandbox;
+    main.resetTimersDueUs = Math.max(main.resetTimersDueUs, this.#resetDueUs);
     return this;
   }
 
   refresh(): this {
-    if (this.#wait === null || this.#run.isOver) return this;
+    if (this.#wait === null || this.#sandbox.isOver) return this;
     this.#wait.cancel();
-    this.#wait = this.#run.after(this.#ms, this.#fire);
-    this.#wait.keep(this.#hasRef);
+    this.#wait = this.#sandbox.after(this.#ms, this.#fire);
+    this.#wait.keepAlive(this.#hasRef);
     return this;
   }
 
@@ -72,9 +74,13 @@ export class VirtualTimer {
   }
 
   [Symbol.toPrimitive](): number {
-    const timers = numbered.get(this.#run) ?? [];
-    numbered.set(this.#run, timers);
-    return this.#number ??= FIRST_NUMBER + timers.push(this) - 1;
+    const timers = numbered.get(this.#sandbox) ?? [];
+    numbered.set(this.#sandbox, timers);
+    if (this.#number === undefined) {
+      this.#number = FIRST_NUMBER + timers.length;
+      timers.push(this);
+    }
+    return this.#number;
   }
 
   [Symbol.dispose](): void {

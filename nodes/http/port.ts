@@ -28,9 +28,9 @@ const WARNINGS_APART_MS = 60_000;
  * The listener counts as quiet after this many turns of the event loop without a new connection. A
  * single turn may not poll the listener at all.
  */
-const LULL_TURNS = 3;
-const LULL_TURN_MS = 3;
-const LULL_WAIT_MS_MAX = 1_000;
+const QUIET_TURNS = 3;
+const QUIET_TURN_MS = 3;
+const QUIET_WAIT_MS_MAX = 1_000;
 /** How long `close` waits for the last answers. A client could keep its request open for ever. */
 export const CLOSE_MS_MAX = 200;
 
@@ -67,10 +67,10 @@ export class Port {
    * waits for a quiet moment, and closes the listener just after it was polled.
    */
   async stopListening(): Promise<void> {
-    const untilMs = performance.now() + LULL_WAIT_MS_MAX;
-    for (let turns = 0; turns < LULL_TURNS && performance.now() < untilMs;) {
+    const untilMs = performance.now() + QUIET_WAIT_MS_MAX;
+    for (let turns = 0; turns < QUIET_TURNS && performance.now() < untilMs;) {
       const count = this.acceptedCount;
-      await pause(LULL_TURN_MS);
+      await pause(QUIET_TURN_MS);
       await nextTurn();
       turns = this.acceptedCount === count ? turns + 1 : 0;
     }

@@ -83,7 +83,8 @@ export class BodyReader {
       const bytes = await request.bytes();
       return this.end(upload, bytes.length > bytesMax ? TOO_LARGE : { kind: "read", bytes });
     }
-    const reader = upload.reader = request.body?.getReader() ?? null;
+    const reader = request.body?.getReader() ?? null;
+    upload.reader = reader;
     if (announced > bytesMax) return await this.refuse(upload, TOO_LARGE);
     while (reader !== null) {
       const { done, value } = await reader.read();

@@ -87,7 +87,9 @@ async function compare(
 ): Promise<Shape<"AntiEntropy"> | Response> {
   const { rangeCount } = service.replica.membership.ring;
   if (range !== undefined) requireInteger("range", range, 0, rangeCount - 1);
-  const one = range !== undefined ? { range } : key !== undefined ? { key } : null;
+  let one: { range: number } | { key: string } | null = null;
+  if (range !== undefined) one = { range };
+  else if (key !== undefined) one = { key };
   const order = pause === undefined ? { exchange: one ?? {} } : { exchange: one, pause };
   const reply = await askReplica(service, { method: "anti-entropy", ...order });
   if (reply.status === "error") return problemOf(reply.error);

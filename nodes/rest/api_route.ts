@@ -22,7 +22,7 @@ export interface Content {
  * Documents one status of a route. A plain string means a problem document if the status is an
  * error, and an empty body otherwise.
  */
-export type Answer = string | AnswerWithBody;
+export type DocumentedAnswer = string | AnswerWithBody;
 
 interface AnswerWithBody extends Content {
   readonly description: string;
@@ -49,7 +49,7 @@ export interface Route {
   /**
    * The route's answers by status. Those that `access` implies, or all routes share, are omitted.
    */
-  readonly answers: Readonly<Record<number, Answer>>;
+  readonly answers: Readonly<Record<number, DocumentedAnswer>>;
   readonly handle: Handler;
 }
 

@@ -10,7 +10,11 @@ import {
   refusalOfBatch,
   splitLines,
 } from "../../lib/node_api/http/batch_lines.ts";
-import { type BatchRoom, BatchRun, type LineServer } from "../../lib/node_api/http/batch_runs.ts";
+import {
+  type BatchLimiter,
+  BatchRun,
+  type LineServer,
+} from "../../lib/node_api/http/batch_runs.ts";
 import { keyQueries } from "../../lib/node_api/http/key_requests.ts";
 import { decodedValue } from "../codec/decoded_values.ts";
 import type { NodeService } from "../host/node_service.ts";
@@ -19,7 +23,7 @@ import type { RouteTable } from "./api_route.ts";
 import { type KvHandlers, unreadAnswer } from "./kv.ts";
 
 export interface BatchOptions {
-  readonly batches: BatchRoom;
+  readonly batches: BatchLimiter;
   /** Turns an error that a line's call has thrown into the answer for that line. */
   readonly failureOf: (error: unknown, isRead: boolean) => HttpAnswer;
 }

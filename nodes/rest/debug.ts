@@ -85,7 +85,8 @@ async function listKeys(
       if (hintFor.length > 0) hints.push({ ...entry, for: shownHints(record) });
       // A key that this node owns is listed under `keys` even if it also has a hint.
       if (hintFor.length === 0 || isPrimary(service, record.key)) keys.push(entry);
-      if (++listed < limit) continue;
+      listed++;
+      if (listed < limit) continue;
       place = { key: record.key, position };
       done = false;
       break;

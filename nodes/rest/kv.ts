@@ -3,7 +3,11 @@ import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_m
 import { VALUE_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { type HttpAnswer, problemAnswer, responseOf } from "../../lib/node_api/http/answers.ts";
 import type { LineCall } from "../../lib/node_api/http/batch_lines.ts";
-import { type Asker, keyAnswer, type Wording } from "../../lib/node_api/http/key_answers.ts";
+import {
+  type AnswerOptions,
+  type CallSource,
+  keyAnswer,
+} from "../../lib/node_api/http/key_answers.ts";
 import {
   CONTEXT_HEADER,
   keyQueries,
@@ -15,7 +19,7 @@ import {
 import { decodedValue, encodedValue } from "../codec/decoded_values.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { readBody, type UnreadBody } from "../http/request_body.ts";
-import type { Answer, Handler, RouteTable } from "./api_route.ts";
+import type { DocumentedAnswer, Handler, RouteTable } from "./api_route.ts";
 import { PutBudget } from "./put_budget.ts";
 
 const CONTEXT_OUT = { "X-Dynamo-Context": "Send it back with the next write of the key" };
@@ -32,7 +36,7 @@ const CONTEXT_IN = {
 const WRITTEN = { schema: "Written", headers: CONTEXT_OUT } as const;
 
 /** The error answers that gets, puts and deletes have in common, for the OpenAPI document. */
-const FAILURES: Readonly<Record<number, Answer>> = {
+const FAILURES: Readonly<Record<number, DocumentedAnswer>> = {
   400: "Malformed or out of range; `detail` names the field, its value and what is allowed",
   421: "The key's owners changed during the request: try again",
   503:
@@ -143,10 +147,10 @@ type Opened = Pick<ClientRequest & { method: "put" }, "context" | "fastest">;
 /** Carries out gets, puts and deletes, alone or from a batch. Throws if a context is invalid. */
 export class KvHandlers {
   private readonly budget = new PutBudget();
-  private readonly wording: Wording;
+  private readonly answerOptions: AnswerOptions;
 
   constructor(private readonly service: NodeService) {
-    this.wording = { config: service.config, tokens: service.tokens, decoded: decodedValue };
+    this.answerOptions = { config: service.config, tokens: service.tokens, decoded: decodedValue };
   }
 
   single(request: Request, asked: KeyRequest): Promise<HttpAnswer> {
@@ -160,9 +164,9 @@ export class KvHandlers {
     return this.put("line", call, this.open(call), call.value);
   }
 
-  private async get(asker: Asker, asked: KeyRequest): Promise<HttpAnswer> {
+  private async get(source: CallSource, asked: KeyRequest): Promise<HttpAnswer> {
     const reply = await this.ask({ ...asked.options, method: "get", key: asked.key });
-    return keyAnswer(asker, asked, reply, this.wording);
+    return keyAnswer(source, asked, reply, this.answerOptions);
   }
 
   private async upload(request: Request, asked: KeyRequest): Promise<HttpAnswer> {
@@ -176,7 +180,7 @@ export class KvHandlers {
   }
 
   private async put(
-    asker: Asker,
+    source: CallSource,
     asked: KeyRequest,
     opened: Opened,
     bytes: Uint8Array,
@@ -200,13 +204,13 @@ export class KvHandlers {
       ...opened,
     });
     this.budget.release(length);
-    return keyAnswer(asker, asked, reply, this.wording);
+    return keyAnswer(source, asked, reply, this.answerOptions);
   }
 
-  private async delete(asker: Asker, asked: KeyRequest): Promise<HttpAnswer> {
+  private async delete(source: CallSource, asked: KeyRequest): Promise<HttpAnswer> {
     const { key, options } = asked;
     const reply = await this.ask({ ...options, method: "delete", key, ...this.open(asked) });
-    return keyAnswer(asker, asked, reply, this.wording);
+    return keyAnswer(source, asked, reply, this.answerOptions);
   }
 
   private open({ key, token }: KeyRequest): Opened {

@@ -4,7 +4,7 @@ import { BATCH_PATH } from "../../lib/node_api/batch_limits.ts";
 import { BODY_LIMITS } from "../http/request_body.ts";
 import { VERSION } from "../system/version.ts";
 import { RPC_PATH } from "../rpc/messages.ts";
-import type { Answer, ApiRoute, Content } from "./api_route.ts";
+import type { ApiRoute, Content, DocumentedAnswer } from "./api_route.ts";
 import { JSON_SCHEMAS, ref } from "./json_schemas.ts";
 import { KV_PREFIX } from "../../lib/node_api/http/key_requests.ts";
 
@@ -94,7 +94,7 @@ export function describeApi(routes: readonly ApiRoute[], url: string) {
 /** Returns all answers of a route by status, including those that its access and body imply. */
 export function answersOf(
   { access, answers, body, path }: ApiRoute,
-): Readonly<Record<number, Answer>> {
+): Readonly<Record<number, DocumentedAnswer>> {
   const unauthorized = UNAUTHORIZED[access];
   return {
     ...(unauthorized === undefined ? {} : { 401: unauthorized }),
@@ -151,7 +151,7 @@ function parametersOf({ path, query = {}, headers = {} }: ApiRoute) {
   ];
 }
 
-function describeAnswer(answer: Answer, status: number) {
+function describeAnswer(answer: DocumentedAnswer, status: number) {
   const isText = typeof answer === "string";
   const headers = {
     ...!isText && answer.headers,
@@ -159,7 +159,8 @@ function describeAnswer(answer: Answer, status: number) {
     ...REQUEST_ID_OUT,
   };
   const problem = { type: "application/problem+json", schema: "Problem" } as const;
-  const content = !isText ? answer : status >= 400 ? problem : undefined;
+  const impliedContent = status >= 400 ? problem : undefined;
+  const content = isText ? impliedContent : answer;
   return {
     description: isText ? answer : answer.description,
     headers: mapped<string, object>(

@@ -24,7 +24,7 @@ export class PutBudget {
   private servingBytes = 0;
   private waitingBytes = 0;
   /** The queued puts, oldest first. Each function starts its put, and returns true, if it fits. */
-  private readonly line = new Set<() => boolean>();
+  private readonly queue = new Set<() => boolean>();
 
   /**
    * Reserves a put's bytes, waiting if needed. Returns its remaining timeout, or why it is refused.
@@ -37,13 +37,13 @@ export class PutBudget {
       const startedAt = performance.now();
       const { promise, resolve } = Promise.withResolvers<boolean>();
       const leave = (isTaken: boolean): boolean => {
-        this.line.delete(start);
+        this.queue.delete(start);
         resolve(isTaken);
         return isTaken;
       };
       const start = () => this.tryTake(bytes, budget) && leave(true);
       const timer = setTimeout(leave, timeoutMs / 2, false);
-      this.line.add(start);
+      this.queue.add(start);
       this.waitingBytes += bytes;
       const isTaken = await promise;
       this.waitingBytes -= bytes;
@@ -57,7 +57,7 @@ export class PutBudget {
   /** Frees the bytes that {@link take} reserved, and starts the queued puts that then fit. */
   release(bytes: number): void {
     if (bytes >= COUNTED_BYTES_MIN) this.servingBytes -= bytes;
-    for (const start of this.line) if (!start()) break;
+    for (const start of this.queue) if (!start()) break;
   }
 
   private tryTake(bytes: number, budget: number): boolean {

@@ -15,7 +15,7 @@ import {
   problemAnswer,
   responseOf,
 } from "../../lib/node_api/http/answers.ts";
-import { BatchRoom } from "../../lib/node_api/http/batch_runs.ts";
+import { BatchLimiter } from "../../lib/node_api/http/batch_runs.ts";
 import { headOf, measureHead, serveApp } from "../http/head.ts";
 import { indented, isPretty } from "../../lib/node_api/http/pretty.ts";
 import { problem, ProblemError } from "../http/problems.ts";
@@ -56,7 +56,7 @@ export interface Rest {
   readonly fetch: (request: Request) => Promise<Response>;
   readonly routes: readonly ApiRoute[];
   /** Counts the open batches, which keep running after `fetch` has returned their response. */
-  readonly batches: Pick<BatchRoom, "open">;
+  readonly batches: Pick<BatchLimiter, "open">;
   /** Returns the `performance.now()` of the last client request for keys, even a refused one. */
   readonly lastClientMs: () => number;
   /** Replaces the accepted credentials, and ends the streams that revoked ones have opened. */
@@ -73,7 +73,7 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
     const detail = "the node had an internal error; see its log";
     return problemAnswer("internal", detail, { definite: isRead });
   };
-  const batches = new BatchRoom(() => service.replica.requestsLimit);
+  const batches = new BatchLimiter(() => service.replica.requestsLimit);
   const routes = apiRoutes(service, { ...options, maySeeKeys, batches, failureOf });
   const hosts = new HostCheck(options.host, () => service.self.url);
   const cors = new Cors(options.allowOrigins ?? []);

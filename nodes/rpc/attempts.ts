@@ -39,7 +39,8 @@ export class Attempts {
     this.stalledAt = steps?.current ?? null;
     const slot = slotOf(this.count++);
     const replaced = this.slots.get(slot);
-    this.slots.set(slot, this.latest = this.begin());
+    this.latest = this.begin();
+    this.slots.set(slot, this.latest);
     replaced?.drop("a new attempt has begun");
   }
 
@@ -47,7 +48,8 @@ export class Attempts {
   end(opened?: Attempt): void {
     const others = [...this.slots.values()].filter((attempt) => attempt !== opened);
     this.slots.clear();
-    this.latest = this.stalledAt = null;
+    this.latest = null;
+    this.stalledAt = null;
     this.count = 0;
     for (const attempt of others) attempt.drop("the attempt is no longer needed");
   }
@@ -59,5 +61,7 @@ export class Attempts {
  * 16 s, every 4th 4 s, and the others 1 s.
  */
 function slotOf(attempt: number): number {
-  return attempt === 0 ? 0 : [16, 4].find((every) => attempt % every === 0) ?? 1;
+  if (attempt === 0) return 0;
+  if (attempt % 16 === 0) return 16;
+  return attempt % 4 === 0 ? 4 : 1;
 }

@@ -89,7 +89,10 @@ function answerTo(call: string, url: string, options: OneShotCallOptions): Promi
   });
   const check = (): void => {
     const leftMs = timeoutMs === undefined ? limitMs - session.steps.waitedMs : 0;
-    if (leftMs > 0) return void (timer = setTimeout(check, leftMs));
+    if (leftMs > 0) {
+      timer = setTimeout(check, leftMs);
+      return;
+    }
     // Do not change the end of this text: joining nodes of earlier releases match on it.
     const reason = `waiting for the ${session.steps.current}: no answer within ${limitMs} ms`;
     reject(new OneShotCallError(reason, false));

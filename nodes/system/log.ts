@@ -3,7 +3,7 @@
  * that is loaded on demand, because a node that is short of file descriptors cannot load one, just
  * when it has most to report.
  */
-import { printError, wordLosses } from "./output.ts";
+import { printError, setLossFormatter } from "./output.ts";
 
 export { exitAfterOutput, printLine } from "./output.ts";
 
@@ -81,7 +81,7 @@ let ownNode: string | undefined;
 
 export function configureLog(given: LogSettings): void {
   settings = given;
-  wordLosses((message) => lineOf("warn", ownNode, message));
+  setLossFormatter((message) => lineOf("warn", ownNode, message));
 }
 
 /** True if lines of this level are written. Check it before building a frequent, costly line. */

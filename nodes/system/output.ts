@@ -16,7 +16,7 @@ const ENCODER = new TextEncoder();
 let lossLine = (message: string) => `(${message})`;
 
 /** Sets the formatter for the note about dropped lines, so that it matches the log's format. */
-export function wordLosses(line: (message: string) => string): void {
+export function setLossFormatter(line: (message: string) => string): void {
   lossLine = line;
 }
 

@@ -35,11 +35,11 @@ let given: readonly number[] = [];
 export function freePorts(host: string, count: number, reserved: readonly number[] = []): number[] {
   const found: number[] = [];
   const skipped = new Set([...given, ...reserved]);
-  const [least, most] = freePortRange();
-  const randomPort = () => least + Math.floor(Math.random() * (most - least + 1));
+  const [min, max] = freePortRange();
+  const randomPort = () => min + Math.floor(Math.random() * (max - min + 1));
   let port = randomPort();
   for (let attempt = 0; attempt < ATTEMPTS_MAX && found.length < count; attempt++) {
-    const next = port + 1 > most ? least : port + 1;
+    const next = port + 1 > max ? min : port + 1;
     const free = !skipped.has(port) && listenErrorOf(host, port) === null;
     skipped.add(port);
     if (free) found.push(port);
@@ -48,11 +48,11 @@ export function freePorts(host: string, count: number, reserved: readonly number
   }
   if (found.length < count) {
     throw new Error(
-      `Cannot find ${count} free ports on ${host} from ${least} to ${most}: ` +
+      `Cannot find ${count} free ports on ${host} from ${min} to ${max}: ` +
         `found ${found.length}`,
     );
   }
-  given = [...given, ...found].slice(-Math.ceil((most - least) / 4));
+  given = [...given, ...found].slice(-Math.ceil((max - min) / 4));
   return found;
 }
 

@@ -18,7 +18,9 @@ interface Parts {
   readonly signature: Buffer;
 }
 
-const [BIT_STRING, SEQUENCE, VERSION] = [0x03, 0x30, 0xa0];
+const BIT_STRING = 0x03;
+const SEQUENCE = 0x30;
+const VERSION = 0xa0;
 const P521_BYTES = 66;
 /**
  * The object identifiers, in hex, of each SHA-2 hash (named by RSA-PSS) and of its two signatures.
@@ -112,9 +114,11 @@ export async function hasSigned(
 /** Verifies an RSA signature with PKCS #1 v1.5 or PSS padding (RFC 8017, 8.2.2 and 9.1.2). */
 function hasRsaSigned(issuer: X509Certificate, { signed, algorithm, signature }: Parts): boolean {
   const { modulus, exponent = "" } = issuer.toLegacyObject();
-  const [n, s] = [BigInt(`0x${modulus}`), BigInt(`0x${signature.toString("hex")}`)];
+  const n = BigInt(`0x${modulus}`);
+  const s = BigInt(`0x${signature.toString("hex")}`);
   const bits = n.toString(2).length;
   if (s >= n || signature.length !== Math.ceil(bits / 8)) return false;
+  // Raise the signature to the public exponent modulo n, by square-and-multiply.
   const power = [...BigInt(exponent).toString(2)]
     .reduce((result, bit) => result * result * (bit === "1" ? s : 1n) % n, 1n);
   const { size, id } = hashOf(algorithm);
@@ -122,10 +126,12 @@ function hasRsaSigned(issuer: X509Certificate, { signed, algorithm, signature }:
     createHash(`sha${size}`).update(Buffer.concat(parts)).digest();
   const digest = hash(signed);
   if (!algorithm.includes(RSA_PSS)) {
+    // PKCS #1 v1.5: the result must be the bytes 01, FF…FF and 00, then the digest in DER.
     const [info, length] = [digest.length + 17, digest.length].map((each) => each.toString(16));
     const end = `0030${info}300d0609${id}050004${length}${digest.toString("hex")}`;
     return power === BigInt(`0x01${end.padStart(2 * signature.length - 4, "f")}`);
   }
+  // PSS: unmask the block with MGF1, take its salt, and check the hash of digest and salt.
   const encodedBytes = Math.ceil((bits - 1) / 8);
   const encoded = Buffer.from(power.toString(16).padStart(2 * encodedBytes, "0"), "hex");
   if (power >> BigInt(bits - 1) !== 0n || encoded.at(-1) !== 0xbc) return false;

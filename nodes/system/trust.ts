@@ -139,7 +139,8 @@ export async function whyUntrusted(
 }
 
 function whyOutOfDate({ validFrom, validTo }: X509Certificate): string | null {
-  const [startsAtMs, endsAtMs] = [Date.parse(validFrom), Date.parse(validTo)];
+  const startsAtMs = Date.parse(validFrom);
+  const endsAtMs = Date.parse(validTo);
   if (Date.now() < startsAtMs) return outOfDateText("before", startsAtMs);
   return Date.now() <= endsAtMs ? null : outOfDateText("after", endsAtMs);
 }

@@ -10,8 +10,10 @@ export function readUserFile(path: string, kind: FileKind): string {
   requireSize(file.statSync().size, kind);
   const chunk = new Uint8Array(65_536);
   const chunks: Uint8Array[] = [];
-  for (let size = 0, read; (read = file.readSync(chunk)) !== null;) {
-    requireSize(size += read, kind);
+  let size = 0;
+  for (let read = file.readSync(chunk); read !== null; read = file.readSync(chunk)) {
+    size += read;
+    requireSize(size, kind);
     chunks.push(chunk.slice(0, read));
   }
   return fileText(Buffer.concat(chunks));

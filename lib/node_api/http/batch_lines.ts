@@ -63,7 +63,9 @@ const FIELDS = ["id", "method", "key", "value", "valueBase64", "contentType", "c
  * The limits on a line's JSON. A batch has up to 1,000 lines, so only short ones count as small.
  */
 const LINE_FORM: JsonForm = { ...SPARSE_JSON, smallCharactersMax: 1_024, isFlat: true };
-const [OPEN_LIST, CLOSE_LIST, COMMA] = [0x5b, 0x5d, 0x2c];
+const OPEN_LIST = 0x5b;
+const CLOSE_LIST = 0x5d;
+const COMMA = 0x2c;
 const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
 
 const CONTEXT_ADVICE = "give each write the context of a read, in the field context of its line";

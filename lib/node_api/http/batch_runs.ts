@@ -37,7 +37,7 @@ const DECAY = 0.75;
 const PIECE_BYTES = 262_144;
 
 /** Counts the lines and bytes of all batches on one node, and enforces their shared limits. */
-export class BatchRoom {
+export class BatchLimiter {
   open = 0;
   runningLines = 0;
   runningBytes = 0;
@@ -104,7 +104,7 @@ export class BatchRun {
   private isClosed = false;
 
   constructor(
-    private readonly room: BatchRoom,
+    private readonly limiter: BatchLimiter,
     private lines: readonly RawLine[],
     private readonly server: LineServer,
   ) {
@@ -113,8 +113,8 @@ export class BatchRun {
     // A short batch starts all its lines at once, as the same number of single requests would.
     this.runningMax = lines.length > RUNNING_LINES_MAX ? FIRST_LINES : RUNNING_LINES_MAX;
     this.bodyBytes = bodyBytesOf(lines);
-    room.heldBytes += this.bodyBytes;
-    room.open++;
+    limiter.heldBytes += this.bodyBytes;
+    limiter.open++;
   }
 
   get hasAnswers(): boolean {
@@ -128,7 +128,7 @@ export class BatchRun {
 
   /** True if the limits shared with other batches allow this batch's next line to start. */
   get hasRoom(): boolean {
-    const { isFull, runningBytes } = this.room;
+    const { isFull, runningBytes } = this.limiter;
     const bytes = (this.lines[this.started]?.bytes.length ?? 0) + this.expectedGetBytes;
     // Smaller lines get twice the limit, so that a few slow, large lines cannot block them.
     const bytesMax = bytes <= SMALL_BYTES_MAX ? 2 * this.windowBytes : this.windowBytes;
@@ -138,7 +138,10 @@ export class BatchRun {
   /** Starts as many of the batch's remaining lines as the limits allow. */
   advance(): void {
     while (this.started < this.lines.length && this.hasWindow) {
-      if (!this.hasRoom) return void this.room.waiting.add(this);
+      if (!this.hasRoom) {
+        this.limiter.waiting.add(this);
+        return;
+      }
       this.start(this.lines[this.started++] as RawLine);
     }
   }
@@ -165,14 +168,14 @@ export class BatchRun {
     this.isClosed = true;
     this.dropUnstarted();
     this.unread = [];
-    this.room.heldBytes -= this.bodyBytes + this.unreadBytes;
-    this.room.waiting.delete(this);
-    this.room.open--;
+    this.limiter.heldBytes -= this.bodyBytes + this.unreadBytes;
+    this.limiter.waiting.delete(this);
+    this.limiter.open--;
   }
 
   private get hasWindow(): boolean {
     const bytes = this.runningBytes + this.unreadBytes;
-    if (this.room.heldBytes > HELD_BYTES_MAX) return bytes === 0;
+    if (this.limiter.heldBytes > HELD_BYTES_MAX) return bytes === 0;
     return this.running < this.runningMax && bytes < this.windowBytes;
   }
 
@@ -188,7 +191,7 @@ export class BatchRun {
     this.server.serve(line, (answer) => {
       this.count(-1, -bytes);
       // Waiting batches get the free slot first. Otherwise a long batch would starve them.
-      this.room.wake();
+      this.limiter.wake();
       if (answer === null || this.isClosed) return;
       const text = answerLine(id, answer);
       if (method === "get") {
@@ -204,14 +207,14 @@ export class BatchRun {
 
   private count(lines: number, bytes: number): void {
     this.running += lines;
-    this.room.runningLines += lines;
+    this.limiter.runningLines += lines;
     this.runningBytes += bytes;
-    this.room.runningBytes += bytes;
+    this.limiter.runningBytes += bytes;
   }
 
   private hold(bytes: number): void {
     this.unreadBytes += bytes;
-    this.room.heldBytes += bytes;
+    this.limiter.heldBytes += bytes;
   }
 }
 

@@ -2,20 +2,20 @@ import { deepEqual, equal } from "node:assert/strict";
 import { clusterConfig } from "../../dynamo/types/config.ts";
 import { jsonAnswer } from "./answers.ts";
 import { splitLines } from "./batch_lines.ts";
-import { BatchRoom, BatchRun } from "./batch_runs.ts";
+import { BatchLimiter, BatchRun } from "./batch_runs.ts";
 import { keyQueries } from "./key_requests.ts";
 
 const lineOf = (bytes) => [{ bytes: new Uint8Array(bytes) }];
 
 /** Returns a fake node whose batch lines keep running until the test ends the oldest one. */
 function nodeOf(requestsLimit) {
-  const room = new BatchRoom(() => requestsLimit);
+  const limiter = new BatchLimiter(() => requestsLimit);
   const running = [];
   const config = clusterConfig({});
   const serve = ({ id }, end) => running.push({ id, end });
   const begin = (id, count, padding = "") => {
     const text = `{"id":"${id}","method":"get","key":"k"}${padding}\n`.repeat(count);
-    const run = new BatchRun(room, splitLines(new TextEncoder().encode(text)), {
+    const run = new BatchRun(limiter, splitLines(new TextEncoder().encode(text)), {
       ...config,
       queries: keyQueries(config),
       serve,
@@ -28,7 +28,7 @@ function nodeOf(requestsLimit) {
     end(jsonAnswer({ value: "x".repeat(bytes) }));
     return id;
   };
-  return { room, running, begin, endOldest };
+  return { limiter, running, begin, endOldest };
 }
 
 Deno.test("a long batch widens to 32 lines while its answers are small, and a short one starts whole", () => {
@@ -42,29 +42,32 @@ Deno.test("a long batch widens to 32 lines while its answers are small, and a sh
 });
 
 Deno.test("batches take turns where room is short, and too many are refused", () => {
-  const { room, begin, endOldest } = nodeOf(1);
+  const { limiter, begin, endOldest } = nodeOf(1);
   for (const id of "abc") begin(id, 4);
   equal(Array.from({ length: 12 }, () => endOldest()).join(""), "aabcabcabcbc");
   for (let i = 0; i < 31; i++) begin("d", 2);
-  equal(room.refusalOf(lineOf(1)), null);
+  equal(limiter.refusalOf(lineOf(1)), null);
   begin("e", 2);
-  equal(room.refusalOf(lineOf(1)).status, 503);
+  equal(limiter.refusalOf(lineOf(1)).status, 503);
 });
 
 Deno.test("while unread answers fill the memory, large batches are refused and others go line by line", () => {
-  const { room, running, begin, endOldest } = nodeOf(4_096);
+  const { limiter, running, begin, endOldest } = nodeOf(4_096);
   const unread = begin("slow", 9);
   while (running.length > 0) endOldest(8_000_000);
-  deepEqual([room.refusalOf(lineOf(100)), room.refusalOf(lineOf(100_000)).status], [null, 503]);
+  deepEqual([limiter.refusalOf(lineOf(100)), limiter.refusalOf(lineOf(100_000)).status], [
+    null,
+    503,
+  ]);
   begin("small", 10);
   equal(running.length, 1);
   unread.close();
   endOldest();
-  deepEqual([running.length, room.refusalOf(lineOf(100_000))], [9, null]);
+  deepEqual([running.length, limiter.refusalOf(lineOf(100_000))], [9, null]);
 });
 
 Deno.test("large lines of all batches share one window, and small ones pass them", () => {
-  const { room, running, begin, endOldest } = nodeOf(4_096);
+  const { limiter, running, begin, endOldest } = nodeOf(4_096);
   const ids = () => running.map(({ id }) => id).join("");
   for (const id of "abc") begin(id, 3, " ".repeat(1_100_000));
   begin("s", 2, " ".repeat(5_000));
@@ -72,5 +75,8 @@ Deno.test("large lines of all batches share one window, and small ones pass them
   for (let i = 0; i < 2; i++) endOldest();
   equal(ids(), "ssbc");
   for (let i = 0; i < 32; i++) begin("d", 1, " ".repeat(100_000));
-  deepEqual([room.refusalOf(lineOf(100)), room.refusalOf(lineOf(100_000)).status], [null, 503]);
+  deepEqual([limiter.refusalOf(lineOf(100)), limiter.refusalOf(lineOf(100_000)).status], [
+    null,
+    503,
+  ]);
 });

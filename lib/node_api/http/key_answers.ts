@@ -24,7 +24,7 @@ export interface SealedContext {
   readonly tag: string;
 }
 
-export interface Wording {
+export interface AnswerOptions {
   readonly config: ClusterConfig;
   readonly tokens: { seal(key: string, context: CausalContext, fastest?: NodeId): SealedContext };
   readonly decoded: (base64: string) => Uint8Array<ArrayBuffer>;
@@ -45,17 +45,17 @@ const VALUE_HEADERS = {
 const RAW_NOTE = "This is an envelope. Add ?raw to the URL to get the stored value itself.";
 
 /** Where a call came from: a request, whose headers choose the answer's form, or a batch's line. */
-export type Asker = RequestHead | "line";
+export type CallSource = RequestHead | "line";
 
 export function keyAnswer(
-  request: Asker,
+  request: CallSource,
   { method, key }: KeyRequest,
   reply: ClientReply,
-  wording: Wording,
+  options: AnswerOptions,
 ): HttpAnswer {
-  if (reply.status === "written") return answerWritten(request, reply, wording);
-  const { config: { mode }, tokens } = wording;
-  const answer = reply.status === "read" ? answerRead(request, reply, wording) : errorAnswer(
+  if (reply.status === "written") return answerWritten(request, reply, options);
+  const { config: { mode }, tokens } = options;
+  const answer = reply.status === "read" ? answerRead(request, reply, options) : errorAnswer(
     reply.error,
     reply.error.context ? tokens.seal(key, reply.error.context).token : null,
   );
@@ -64,7 +64,11 @@ export function keyAnswer(
   return { ...answer, headers: { ...answer.headers, "x-dynamo-mode": mode } };
 }
 
-function answerWritten(request: Asker, reply: WriteReply, { tokens }: Wording): HttpAnswer {
+function answerWritten(
+  request: CallSource,
+  reply: WriteReply,
+  { tokens }: AnswerOptions,
+): HttpAnswer {
   const { key, coordinator, acks, hints, replicas, found } = reply;
   const context = tokens.seal(key, reply.context).token;
   const body: Shape<"Written"> = request !== "line" && wantsJson(request)
@@ -73,8 +77,8 @@ function answerWritten(request: Asker, reply: WriteReply, { tokens }: Wording): 
   return jsonAnswer(found === undefined ? body : { ...body, found }, { [CONTEXT_HEADER]: context });
 }
 
-function answerRead(request: Asker, reply: ReadReply, wording: Wording): HttpAnswer {
-  const { config, tokens, decoded } = wording;
+function answerRead(request: CallSource, reply: ReadReply, options: AnswerOptions): HttpAnswer {
+  const { config, tokens, decoded } = options;
   const { key, siblings, coordinator, replicas } = reply;
   const fastest = config.coordinator === "fastest" ? reply.answerers[0] : undefined;
   const sealed = reply.context && tokens.seal(key, reply.context, fastest);

@@ -124,8 +124,8 @@ export type KeyQueries = ReturnType<typeof keyQueries>;
 
 /** Returns the query parameters that each method of `/kv/{key}` accepts. */
 export function keyQueries({ n }: ClusterConfig) {
-  const replies = (name: string, least: number, what: string) =>
-    wholeNumber(least, n, `${name}: ${what}. Default: the cluster's setting`);
+  const replies = (name: string, min: number, what: string) =>
+    wholeNumber(min, n, `${name}: ${what}. Default: the cluster's setting`);
   const ofPrimaries = "how many of them must come from primaries, 0 to N";
   const common = {
     sloppy: trueOrFalse("false: only the key's primaries may serve the request"),

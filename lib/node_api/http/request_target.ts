@@ -88,18 +88,18 @@ interface QueryParameter<T> {
 export type QueryParameters<T> = { readonly [name in keyof T]-?: QueryParameter<T[name]> };
 
 export function wholeNumber(
-  least: number,
-  most: number,
+  min: number,
+  max: number,
   description?: string,
 ): QueryParameter<number> {
   const read = (name: string, value: string) => {
-    const number = wholeNumberIn(value, least, most);
+    const number = wholeNumberIn(value, min, max);
     if (number !== undefined) return number;
     throw new TargetError(
-      `${name} must be a whole number from ${least} to ${most}: current value is '${cut(value)}'`,
+      `${name} must be a whole number from ${min} to ${max}: current value is '${cut(value)}'`,
     );
   };
-  return { description, schema: { type: "integer", minimum: least, maximum: most }, read };
+  return { description, schema: { type: "integer", minimum: min, maximum: max }, read };
 }
 
 export function trueOrFalse(description?: string): QueryParameter<boolean> {

@@ -3,10 +3,10 @@
  * it would under a supervisor. Each start gets a new `ProcessSandbox`.
  */
 import { type Router, routerOf } from "../../client/ambient.ts";
-import type { Passage, Surroundings } from "../surroundings.ts";
+import type { ProcessMessage, Sandbox } from "../sandbox.ts";
 import type { CleanUps } from "./clean_ups.ts";
 import { FaultSchedule } from "./fault_schedule.ts";
-import { ProcessSurroundings } from "./process_surroundings.ts";
+import { ProcessSandbox } from "./process_sandbox.ts";
 
 /** An unfinished call of `Process.run`. */
 interface Call {
@@ -40,16 +40,16 @@ export class ApplicationProcess {
   private start: (() => unknown) | null = null;
   private starts = 0;
   /** The sandbox of the process's current start. Null while the process is down. */
-  private surroundings: ProcessSurroundings | null = null;
+  private sandbox: ProcessSandbox | null = null;
   /** Holds the result of `start`. Null until the current start has returned. */
   private started: { readonly value: unknown } | null = null;
   private readonly calls = new Set<Call>();
 
   constructor(
     readonly name: string,
-    private readonly main: Surroundings,
+    private readonly main: Sandbox,
     private readonly cleanUps: CleanUps,
-    private readonly observe: (passage: Passage, atUs: number) => void,
+    private readonly observe: (message: ProcessMessage, atUs: number) => void,
   ) {
     this.faults = new FaultSchedule(main.live, () => this.followFaults());
   }
@@ -63,7 +63,7 @@ export class ApplicationProcess {
   }
 
   /** True if the process is not up but should come up, so `restart` and `settle` wait for it. */
-  get isExpected(): boolean {
+  get isComingUp(): boolean {
     return !this.isUp && this.afterExit !== "stays down";
   }
 
@@ -77,8 +77,8 @@ export class ApplicationProcess {
   }
 
   /** True if the process still has callbacks to run that became due while it was paused. */
-  get isBehind(): boolean {
-    return (this.surroundings?.backlog.length ?? 0) > 0;
+  get hasBacklog(): boolean {
+    return (this.sandbox?.backlog.length ?? 0) > 0;
   }
 
   declare(start: () => unknown, isSupervised: boolean): void {
@@ -86,13 +86,13 @@ export class ApplicationProcess {
     this.faults.beginDue();
     this.start = start;
     this.main.starting.add(this.name);
-    this.main.onEnd(() => this.surroundings?.end());
+    this.main.onEnd(() => this.sandbox?.end());
     this.followFaults();
   }
 
-  onMessage(passage: Passage, atUs: number): void {
+  onMessage(message: ProcessMessage, atUs: number): void {
     this.hasMessages = true;
-    this.observe(passage, atUs);
+    this.observe(message, atUs);
   }
 
   onExit(code: number): void {
@@ -106,8 +106,11 @@ export class ApplicationProcess {
     }
     this.stop();
     for (const listener of this.exitListeners.splice(0)) listener();
+    const restartUnlessStarted = (): void => {
+      if (this.starts === starts) this.revive();
+    };
     if (this.afterExit === "stays down") main.starting.delete(this.name);
-    else main.after(RESTART_MS, () => this.starts === starts && this.revive()).keep(false);
+    else main.after(RESTART_MS, restartUnlessStarted).keepAlive(false);
   }
 
   /** Lets the process start again after an exit, as soon as no crash fault keeps it down. */
@@ -119,9 +122,9 @@ export class ApplicationProcess {
   exited(): Promise<number> {
     const { current: caller } = this.main;
     return new Promise((resolve) => {
-      const tell = (code = this.exitCode as number): void => caller.deliver(() => resolve(code));
-      if (this.afterExit === "stays down") tell();
-      else this.exitListeners.push(tell);
+      const notify = (code = this.exitCode as number): void => caller.deliver(() => resolve(code));
+      if (this.afterExit === "stays down") notify();
+      else this.exitListeners.push(notify);
     });
   }
 
@@ -157,7 +160,7 @@ export class ApplicationProcess {
         this.calls.add(call);
         live.openCalls++;
         if (this.isUp) call.begin();
-        else if (!this.isExpected) call.abandon();
+        else if (!this.isComingUp) call.abandon();
       });
     });
   }
@@ -171,46 +174,48 @@ export class ApplicationProcess {
   }
 
   private followFaults(): void {
-    const { surroundings, faults: { isDown }, start } = this;
-    if (surroundings === null) {
+    const { sandbox, faults: { isDown }, start } = this;
+    if (sandbox === null) {
       if (!isDown && start !== null && this.afterExit === null && !this.main.isOver) {
         this.launch(start);
       }
     } else if (isDown) {
       this.stop();
     } else {
-      surroundings.onFaultsChanged();
+      sandbox.onFaultsChanged();
     }
   }
 
   private stop(): void {
-    const { surroundings } = this;
-    this.surroundings = this.started = null;
-    surroundings?.end();
+    const { sandbox } = this;
+    this.sandbox = null;
+    this.started = null;
+    sandbox?.end();
     for (const call of this.calls) call.abandon();
   }
 
   private launch(start: () => unknown): void {
     const { main } = this;
-    const surroundings = this.surroundings = new ProcessSurroundings(main, this, this.starts++);
-    const begin = (): void => this.callStart(surroundings, start);
+    const sandbox = new ProcessSandbox(main, this, this.starts++);
+    this.sandbox = sandbox;
+    const begin = (): void => this.callStart(sandbox, start);
     // Wait a turn: the previous start may still be writing a file, or closing a real port.
-    if (this.starts > 1 && main.realWork.isHolding) surroundings.after(0, begin);
+    if (this.starts > 1 && main.realWork.isHolding) sandbox.after(0, begin);
     else begin();
   }
 
-  private callStart(surroundings: ProcessSurroundings, start: () => unknown): void {
+  private callStart(sandbox: ProcessSandbox, start: () => unknown): void {
     this.cleanUps.runDue();
     this.enter(async () => {
       try {
         const result = start();
         const value = typeof Object(result).then === "function" ? await result : result;
-        if (surroundings.hasEnded) return;
+        if (sandbox.hasEnded) return;
         this.started = { value };
-        surroundings.after(LISTEN_MS, () => this.main.starting.delete(this.name));
+        sandbox.after(LISTEN_MS, () => this.main.starting.delete(this.name));
         for (const call of [...this.calls]) call.begin();
       } catch (error) {
-        surroundings.fail(error);
+        sandbox.fail(error);
       } finally {
         // Asking for the current sandbox reports a race if real work has delayed `start`.
         routerOf()?.current();
@@ -218,8 +223,8 @@ export class ApplicationProcess {
     });
   }
 
-  private enter(act: () => unknown): void {
-    const { surroundings } = this;
-    surroundings?.deliver(() => (routerOf() as Router).enter(surroundings, act));
+  private enter(callback: () => unknown): void {
+    const { sandbox } = this;
+    sandbox?.deliver(() => (routerOf() as Router).enter(sandbox, callback));
   }
 }

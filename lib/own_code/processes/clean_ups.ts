@@ -6,31 +6,33 @@
  * that has already ended, so it cannot save anything that a real crash would have lost.
  */
 import { type Router, routerOf } from "../../client/ambient.ts";
-import type { Surroundings } from "../surroundings.ts";
+import type { Sandbox } from "../sandbox.ts";
 import { FaultSchedule } from "./fault_schedule.ts";
-import { ProcessSurroundings } from "./process_surroundings.ts";
+import { ProcessSandbox } from "./process_sandbox.ts";
 
 interface CleanUp {
-  readonly owner: Surroundings;
-  readonly act: () => unknown;
+  readonly owner: Sandbox;
+  readonly callback: () => unknown;
 }
 
 export class CleanUps {
   private readonly waiting = new Set<CleanUp>();
 
-  constructor(private readonly main: Surroundings) {}
+  constructor(private readonly main: Sandbox) {}
 
   get isEmpty(): boolean {
     return this.waiting.size === 0;
   }
 
-  add(act: () => unknown): void {
-    if (typeof act !== "function") throw new TypeError("onEnd needs a function");
+  add(callback: () => unknown): void {
+    if (typeof callback !== "function") throw new TypeError("onEnd needs a function");
     if (routerOf() === undefined) throw new Error('onEnd needs import "dynamo-simulator/globals"');
     const { current: owner, live } = this.main;
-    this.waiting.add({ owner, act });
+    this.waiting.add({ owner, callback });
     // Clean up in a later turn: the crash may come inside a call of the library to be cleaned up.
-    owner.onEnd(() => live.isOver || live.after(0, () => this.runDue()));
+    owner.onEnd(() => {
+      if (!live.isOver) live.after(0, () => this.runDue());
+    });
   }
 
   /** Runs the clean-up callbacks whose processes have ended. */
@@ -49,9 +51,11 @@ export class CleanUps {
     const ignore = (): void => {};
     const faults = new FaultSchedule(main.live, ignore);
     const nobody = { name: "onEnd", faults, onMessage: ignore, onExit: ignore };
-    const dead = new ProcessSurroundings(main, nobody, 0);
+    const dead = new ProcessSandbox(main, nobody, 0);
     dead.end();
-    new Promise((done) => done((routerOf() as Router).enter(dead, cleanUp.act)))
-      .catch((error) => dead.hasExited || main.fail(error));
+    new Promise((done) => done((routerOf() as Router).enter(dead, cleanUp.callback)))
+      .catch((error) => {
+        if (!dead.hasExited) main.fail(error);
+      });
   }
 }

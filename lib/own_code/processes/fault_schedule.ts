@@ -71,10 +71,10 @@ export class FaultSchedule {
   }
 
   /** Ends the active faults that `matches` selects, and records how long they really lasted. */
-  end(isMeant: (fault: Fault) => boolean): void {
+  end(matches: (fault: Fault) => boolean): void {
     const { world, shortened } = this.live;
     for (const [fault, timer] of this.active) {
-      if (!isMeant(fault)) continue;
+      if (!matches(fault)) continue;
       timer?.cancel();
       this.active.delete(fault);
       const lastedMs = Math.max(0, world.now / US_PER_MS - fault.atMs);
@@ -83,9 +83,9 @@ export class FaultSchedule {
     this.onChange();
   }
 
-  private at(atMs: number, act: () => void): Wait {
-    const timer = this.live.after((usOf(atMs) - this.live.world.now) / US_PER_MS, act);
-    timer.keep(false);
+  private at(atMs: number, callback: () => void): Wait {
+    const timer = this.live.after((usOf(atMs) - this.live.world.now) / US_PER_MS, callback);
+    timer.keepAlive(false);
     return timer;
   }
 }

@@ -38,7 +38,8 @@ export function readProcessFault(path: string, given: unknown, nodes: readonly s
 }
 
 export function durationOf(fault: Fault): number {
-  return "forMs" in fault ? fault.forMs : "downMs" in fault ? fault.downMs : 0;
+  if ("forMs" in fault) return fault.forMs;
+  return "downMs" in fault ? fault.downMs : 0;
 }
 
 /** Describes a fault of a process or of nodes in one sentence. */

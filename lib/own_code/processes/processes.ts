@@ -3,7 +3,7 @@ import { routerOf } from "../../client/ambient.ts";
 import type { Fault } from "../../faults/faults.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { Untimed } from "../live_run.ts";
-import type { Passage, Surroundings } from "../surroundings.ts";
+import type { ProcessMessage, Sandbox } from "../sandbox.ts";
 import { ApplicationProcess } from "./application_process.ts";
 import { CleanUps } from "./clean_ups.ts";
 import { isCrash } from "./fault_schedule.ts";
@@ -16,14 +16,14 @@ import { processOf, readProcessFault } from "./process_faults.ts";
  * - `new`: the process is about to start for the first time;
  * - `running`: the user's function begins, and `setup` has already started the process.
  */
-export type Occasion = Passage | "new" | "running";
+export type ProcessEvent = ProcessMessage | "new" | "running";
 
 export class Processes {
-  onOccasion: (name: string, occasion: Occasion, atUs: number) => void = () => {};
+  onEvent: (name: string, event: ProcessEvent, atUs: number) => void = () => {};
   readonly cleanUps: CleanUps;
   private readonly byName = new Map<string, ApplicationProcess>();
 
-  constructor(private readonly main: Surroundings) {
+  constructor(private readonly main: Sandbox) {
     this.cleanUps = new CleanUps(main);
   }
 
@@ -37,7 +37,7 @@ export class Processes {
   }
 
   /** One sentence for each process whose state could explain why the user's function hangs. */
-  get hindrances(): string[] {
+  get stallReasons(): string[] {
     return this.declared.flatMap(({ name, isUp, faults, exitCode }) => {
       if (exitCode !== null) {
         return `Process ${name} has exited with code ${exitCode}, so its promises never settle`;
@@ -78,7 +78,7 @@ export class Processes {
       );
     }
     const process = this.named(name);
-    this.onOccasion(name, "new", world.now);
+    this.onEvent(name, "new", world.now);
     process.declare(start, restart);
     return process;
   }
@@ -105,9 +105,9 @@ export class Processes {
    * Ends the faults of processes that `matches` selects, except clock skews. Correcting a clock
    * could turn time back in the middle of a test's final checks.
    */
-  heal(isMeant: (fault: Fault) => boolean): void {
+  heal(matches: (fault: Fault) => boolean): void {
     for (const { faults } of this.all) {
-      faults.end((fault) => fault.kind !== "clock-skew" && isMeant(fault));
+      faults.end((fault) => fault.kind !== "clock-skew" && matches(fault));
     }
   }
 
@@ -117,7 +117,7 @@ export class Processes {
         name,
         this.main,
         this.cleanUps,
-        (passage, atUs) => this.onOccasion(name, passage, atUs),
+        (message, atUs) => this.onEvent(name, message, atUs),
       );
     this.byName.set(name, process);
     return process;

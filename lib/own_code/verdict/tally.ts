@@ -1,7 +1,7 @@
 /** Counts what the passing seeds of `fuzz` have exercised, and warns if they have tested little. */
 import { isWrite } from "../../simulation/workload/history.ts";
 import { formatCount, plural } from "../../text/format.ts";
-import type { ServerUse } from "../surroundings.ts";
+import type { ServerUse } from "../sandbox.ts";
 import type { Trial } from "../trial.ts";
 import type { Warnings } from "../warnings.ts";
 import { isFaulted, testsAfterFaults } from "./unfaulted.ts";
@@ -24,9 +24,9 @@ export class Tally {
   faults = 0;
   readonly operations = { total: 0, ok: 0, failed: 0, indeterminate: 0 };
   /** The number of seeds in which no fault hit a request or a process of the user's function. */
-  private spared = 0;
+  private withoutFaults = 0;
   /** The number of seeds in which faults seem to have hit only the writing of a fixture. */
-  private late = 0;
+  private fixtureOnly = 0;
   /** For each process, true if it sent or received a message in any seed. */
   private readonly processes = new Map<string, boolean>();
   /** For each process, the number of seeds that ended with it in a loop of exits and restarts. */
@@ -37,7 +37,7 @@ export class Tally {
   private readonly servers = new Map<string, { seeds: number; uses: Set<ServerUse> }>();
 
   get unfaulted(): number {
-    return this.spared + (this.isTestLate ? this.late : 0);
+    return this.withoutFaults + (this.isTestLate ? this.fixtureOnly : 0);
   }
 
   /**
@@ -46,7 +46,7 @@ export class Tally {
    * fixture.
    */
   private get isTestLate(): boolean {
-    return this.late > (this.seeds - this.spared) / 2;
+    return this.fixtureOnly > (this.seeds - this.withoutFaults) / 2;
   }
 
   add(trial: Trial<unknown>): void {
@@ -68,8 +68,8 @@ export class Tally {
       servers.set(name, { seeds: known.seeds + 1, uses: new Set([...known.uses, ...uses]) });
     }
     if (!hasWritten(trial)) this.unproven++;
-    if (!isFaulted(trial)) this.spared++;
-    else if (testsAfterFaults(trial)) this.late++;
+    if (!isFaulted(trial)) this.withoutFaults++;
+    else if (testsAfterFaults(trial)) this.fixtureOnly++;
   }
 
   warn(warnings: Warnings, drawsFaults: boolean): void {

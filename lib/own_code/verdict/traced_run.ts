@@ -11,7 +11,7 @@ import type { RepairCall } from "../cluster.ts";
 import { LiveRun, type Wait } from "../live_run.ts";
 
 /** What the user's function did after its `settle()` or `heal()` ended the drawn faults. */
-export interface Sequel {
+export interface AfterFaults {
   readonly fromUs: number;
   /** The ids of the requests that the function caused after the faults ended. */
   readonly requests: Set<number>;
@@ -20,7 +20,7 @@ export interface Sequel {
 }
 
 export class TracedRun extends LiveRun {
-  sequel: Sequel | null = null;
+  afterFaults: AfterFaults | null = null;
   private isMarked = false;
 
   /**
@@ -31,30 +31,32 @@ export class TracedRun extends LiveRun {
     const { now } = this.world;
     // Clear the mark: a process that resumes as its fault ends is not acting for the function.
     this.isMarked = false;
-    if (haveFaultsEnded) this.sequel ??= { fromUs: now, requests: new Set(), settlesUs: [] };
-    if (call === "settle") this.sequel?.settlesUs.push(now);
+    if (haveFaultsEnded) this.afterFaults ??= { fromUs: now, requests: new Set(), settlesUs: [] };
+    if (call === "settle") this.afterFaults?.settlesUs.push(now);
   }
 
   /** Marks the turn in which the user's function resumes after `settle` or `heal`. */
   onRepaired(): void {
-    this.isMarked = this.sequel !== null;
+    this.isMarked = this.afterFaults !== null;
   }
 
-  override after(ms: number, act: () => void, isLimit?: boolean): Wait {
-    return super.after(ms, this.withMark(act), isLimit);
+  override after(ms: number, callback: () => void, isDeadline?: boolean): Wait {
+    return super.after(ms, this.withMark(callback), isDeadline);
   }
 
   override request(...[given, ended]: Parameters<LiveRun["request"]>): Wait {
     const wait = super.request(given, this.withMark(ended));
-    if (this.isMarked) this.sequel?.requests.add(this.run.driver.history.size);
+    if (this.isMarked) this.afterFaults?.requests.add(this.run.driver.history.size);
     return wait;
   }
 
-  private withMark<Args extends unknown[]>(act: (...args: Args) => void): (...args: Args) => void {
+  private withMark<Args extends unknown[]>(
+    callback: (...args: Args) => void,
+  ): (...args: Args) => void {
     const { isMarked } = this;
     return (...args) => {
       this.isMarked = isMarked;
-      act(...args);
+      callback(...args);
     };
   }
 }

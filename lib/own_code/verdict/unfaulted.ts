@@ -10,22 +10,23 @@ const CHECK_PUTS_MAX = 3;
 /** True if a fault hit a process, or was active during a request that came after `setup`. */
 export function isFaulted(trial: Trial<unknown>): boolean {
   const { operations, setupRequests, processFaults } = trial;
-  return processFaults.length > 0 || meetsAny(trial, operations.slice(setupRequests));
+  return processFaults.length > 0 || hasFaultDuring(trial, operations.slice(setupRequests));
 }
 
 /** True if the function seems to write a fixture, end the faults, and only then begin its test. */
 export function testsAfterFaults(trial: Trial<unknown>): boolean {
-  const { operations, setupRequests, processFaults, drawn, sequel, tookMs } = trial;
-  if (sequel === null) return false;
-  const { fromUs, requests, settlesUs } = sequel;
+  const { operations, setupRequests, processFaults, drawn, afterFaults, tookMs } = trial;
+  if (afterFaults === null) return false;
+  const { fromUs, requests, settlesUs } = afterFaults;
   const early = operations.filter(({ startedAt }) => startedAt <= fromUs);
   const late = operations.filter(({ id, startedAt }) =>
     requests.has(id) && startedAt <= usOf(tookMs)
   );
   // The late part is not free of faults if the function itself injects some during it.
   const own = processFaults.filter((fault) => !drawn.has(fault));
-  if (own.some(({ atMs }) => usOf(atMs) >= fromUs) || meetsAny(trial, late)) return false;
-  const [puts, earlyWrites] = [late.filter(isPut).length, early.filter(isWrite)];
+  if (own.some(({ atMs }) => usOf(atMs) >= fromUs) || hasFaultDuring(trial, late)) return false;
+  const puts = late.filter(isPut).length;
+  const earlyWrites = early.filter(isWrite);
   // If `setup` wrote a fixture, any write of the function under faults is part of its test.
   if (earlyWrites.some(({ id }) => id <= setupRequests)) {
     return puts > 1 && earlyWrites.every(({ id }) => id <= setupRequests);
@@ -68,7 +69,8 @@ function isPut({ kind }: Operation): boolean {
 
 /** Returns the keys that were not written again after their first acknowledged write. */
 function keysWrittenOnce(writes: readonly Operation[]): Set<string> {
-  const [written, once] = [new Set<string>(), new Set<string>()];
+  const written = new Set<string>();
+  const once = new Set<string>();
   for (const { key, outcome } of writes) {
     if (written.has(key)) once.delete(key);
     else once.add(key);
@@ -77,9 +79,10 @@ function keysWrittenOnce(writes: readonly Operation[]): Set<string> {
   return once;
 }
 
-function meetsAny({ scenario }: Trial<unknown>, requests: readonly Operation[]): boolean {
+function hasFaultDuring({ scenario }: Trial<unknown>, requests: readonly Operation[]): boolean {
   return scenario.faults.some((fault) => {
-    const [fromUs, untilUs] = [usOf(fault.atMs), usOf(fault.atMs + durationOf(fault))];
+    const fromUs = usOf(fault.atMs);
+    const untilUs = usOf(fault.atMs + durationOf(fault));
     return requests.some(({ startedAt, endedAt }) => startedAt <= untilUs && fromUs <= endedAt);
   });
 }

@@ -3,31 +3,35 @@ import dns from "node:dns";
 import { errorMonitor } from "node:events";
 import type { Transform } from "node:stream";
 import zlib from "node:zlib";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { nodeCrypto } from "../builtins.ts";
-import { type InRun, liveRun, type Real, routed, wrap } from "../routing.ts";
+import { type InRun, liveSandbox, type Real, routed, wrap } from "../routing.ts";
 import { isLoopback } from "../sockets/addresses.ts";
-import { excuse } from "./races.ts";
+import { expectWakeUp } from "./races.ts";
 
 const SUBTLE = "decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign " +
   "unwrapKey verify wrapKey";
 
 const compiling = new Set<Promise<unknown>>();
 
-const heldPromise: InRun = (run, args: unknown[], real) =>
-  run.hold(real(...args) as Promise<unknown>);
+const heldPromise: InRun = (sandbox, args: unknown[], real) =>
+  sandbox.hold(real(...args) as Promise<unknown>);
 
-const heldCallback: InRun = (run, args: unknown[], real) => {
+const heldCallback: InRun = (sandbox, args: unknown[], real) => {
   const callback = args.at(-1);
   if (typeof callback !== "function") return real(...args);
   let finish: (results: unknown[]) => void;
   const work = new Promise<unknown[]>((resolve) => finish = resolve);
   real(...args.slice(0, -1), (...results: unknown[]) => finish(results));
-  return void run.hold(work).then((results) => callback(...results));
+  sandbox.hold(work).then((results) => callback(...results));
+  return undefined;
 };
 
 /** Holds virtual time during a DNS lookup of localhost, which Fastify makes before it listens. */
-const LOOKUP = routed(heldCallback, ([host]) => isLoopback(host as string) ? liveRun() : undefined);
+const LOOKUP = routed(
+  heldCallback,
+  ([host]) => isLoopback(host as string) ? liveSandbox() : undefined,
+);
 
 /**
  * Tracks the WebAssembly compilations under way, even outside a run. undici 6 starts to compile its
@@ -43,11 +47,11 @@ const COMPILE: ProxyHandler<Real> = {
   },
 };
 
-export function holdForCompilers(run: Surroundings): void {
+export function holdForCompilers(sandbox: Sandbox): void {
   const compiled = async (): Promise<void> => {
     while (compiling.size > 0) await Promise.allSettled(compiling);
   };
-  if (compiling.size > 0) run.hold(compiled());
+  if (compiling.size > 0) sandbox.hold(compiled());
 }
 
 /**
@@ -56,23 +60,27 @@ export function holdForCompilers(run: Surroundings): void {
  */
 const COMPRESS: ProxyHandler<Real> = {
   apply(real, stream: Transform, [chunk, encoding, done]) {
-    const run = liveRun();
-    if (run === undefined) return Reflect.apply(real, stream, [chunk, encoding, done]);
+    const sandbox = liveSandbox();
+    if (sandbox === undefined) return Reflect.apply(real, stream, [chunk, encoding, done]);
     const { push } = stream;
     const output: unknown[] = [];
-    stream.push = (piece) => output.push(piece) > 0;
+    stream.push = (piece) => {
+      output.push(piece);
+      return true;
+    };
     const work = new Promise((resolve) => {
       // On an error, zlib skips the callback and calls listeners outside a turn. That is no race.
-      const onError = (): void => excuse(run);
+      const onError = (): void => expectWakeUp(sandbox);
       const finish = (): void => resolve(stream.off("close", finish).off(errorMonitor, onError));
       stream.on("close", finish).on(errorMonitor, onError);
       Reflect.apply(real, stream, [chunk, encoding, finish]);
     });
-    return void run.hold(work).then(() => {
+    sandbox.hold(work).then(() => {
       stream.push = push;
       for (const piece of output) stream.push(piece);
       done();
     });
+    return undefined;
   },
 };
 

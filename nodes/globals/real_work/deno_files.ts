@@ -1,30 +1,33 @@
 /** Holds virtual time during calls of Deno's own file functions. */
-import { liveRun } from "../routing.ts";
+import { liveSandbox } from "../routing.ts";
 import {
-  type Form,
-  holdFor,
+  type CallStyle,
   isRegular,
   isStream,
   withIterator,
   withPromise,
+  wrapFileCall,
 } from "./file_calls.ts";
 
-const OF_DENO =
+const DENO_FUNCTIONS =
   "chmod chown copyFile create link lstat makeTempDir makeTempFile mkdir open readFile " +
   "readLink readTextFile realPath remove rename stat symlink truncate utime";
 /**
  * The methods of `Deno.FsFile` that hold virtual time. `lock` is left out, as it may wait for a
  * holder that needs virtual time to pass.
  */
-const OF_FILE = "read seek stat sync syncData truncate tryLock unlock utime write";
+const FILE_METHODS = "read seek stat sync syncData truncate tryLock unlock utime write";
 const CHUNK_BYTES = 65_536;
 
-const writing: Form = async (run, call, args) => {
+const writing: CallStyle = async (sandbox, call, args) => {
   const [path, data, options] = args as [string, unknown, Deno.WriteFileOptions?];
-  if (!isStream(data)) return void await withPromise(run, call, args);
+  if (!isStream(data)) {
+    await withPromise(sandbox, call, args);
+    return;
+  }
   await Deno.writeFile(path, new Uint8Array(), options);
   for await (const piece of data) {
-    await withPromise(run, call, [path, piece, { append: true, signal: options?.signal }]);
+    await withPromise(sandbox, call, [path, piece, { append: true, signal: options?.signal }]);
   }
 };
 
@@ -66,7 +69,7 @@ function replaceStream(name: string, streamOf: (file: Deno.FsFile) => object): v
   Object.defineProperty(prototype, name, {
     get(this: Deno.FsFile) {
       if (!streams.has(this)) {
-        streams.set(this, liveRun() && isRegular(this) ? streamOf(this) : native?.call(this));
+        streams.set(this, liveSandbox() && isRegular(this) ? streamOf(this) : native?.call(this));
       }
       return streams.get(this);
     },
@@ -75,10 +78,12 @@ function replaceStream(name: string, streamOf: (file: Deno.FsFile) => object): v
 
 export function routeDenoFiles(): void {
   if (!("Deno" in globalThis)) return;
-  for (const name of OF_DENO.split(" ")) holdFor(Deno, name, withPromise);
-  for (const name of ["writeFile", "writeTextFile"]) holdFor(Deno, name, writing);
-  holdFor(Deno, "readDir", withIterator);
-  for (const name of OF_FILE.split(" ")) holdFor(Deno.FsFile.prototype, name, withPromise, true);
+  for (const name of DENO_FUNCTIONS.split(" ")) wrapFileCall(Deno, name, withPromise);
+  for (const name of ["writeFile", "writeTextFile"]) wrapFileCall(Deno, name, writing);
+  wrapFileCall(Deno, "readDir", withIterator);
+  for (const name of FILE_METHODS.split(" ")) {
+    wrapFileCall(Deno.FsFile.prototype, name, withPromise, true);
+  }
   replaceStream("readable", readableOf);
   replaceStream("writable", writableOf);
 }

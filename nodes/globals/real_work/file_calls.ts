@@ -7,27 +7,27 @@
  * their module, and a lost result would block that queue in all later runs.
  */
 import { devNull } from "node:os";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { fs } from "../builtins.ts";
-import { liveRun, type Real, scopeIn, wrap } from "../routing.ts";
-import { runs } from "../runs.ts";
-import { excuse } from "./races.ts";
+import { liveSandbox, type Real, scopeIn, wrap } from "../routing.ts";
+import { sandboxContext } from "../sandbox_context.ts";
+import { expectWakeUp } from "./races.ts";
 
 /** Calls the real file function with the given arguments, outside any run. */
 type Call = (args: unknown[]) => unknown;
 /** Makes a call in one style (promise, callback or iterator), and holds virtual time for it. */
-export type Form = (run: Surroundings, call: Call, args: unknown[]) => unknown;
+export type CallStyle = (sandbox: Sandbox, call: Call, args: unknown[]) => unknown;
 
 /**
  * Matches the calls that can block on a pipe or a terminal. They hold time only on regular files.
  */
-const TRANSFERS = /^(open|create|readv?|writev?|(read|write|append|copy)(Text)?File)$/;
+const MAY_BLOCK = /^(open|create|readv?|writev?|(read|write|append|copy)(Text)?File)$/;
 const CHANGES =
   /^(writev?|(write|append|copy)(Text)?File|create|cp|mkdir|mkdtemp|makeTemp(Dir|File)|rename|remove|rm|rmdir|f?truncate|(un|sym)?link|[fl]?(chmod|chown|utimes?))$/;
 const OPENS = /^(open|create)$/;
 
 /** The descriptors and file objects that each sandbox has opened. */
-const opened = new WeakMap<Surroundings, Set<unknown>>();
+const opened = new WeakMap<Sandbox, Set<unknown>>();
 const { fstatSync, openSync, statSync } = fs;
 let nullDevice: number | undefined;
 
@@ -68,23 +68,25 @@ function makesNewFile(flags: unknown): boolean {
  * that someone else opened goes ahead, and a write to the process's own descriptor goes to the null
  * device.
  */
-function afterExit(run: Surroundings, name: string, target: unknown, args: unknown[]): unknown[] {
-  if (!(name === "open" ? makesNewFile(args[1]) : CHANGES.test(name))) return args;
+function afterExit(sandbox: Sandbox, name: string, target: unknown, args: unknown[]): unknown[] {
+  const isChange = name === "open" ? makesNewFile(args[1]) : CHANGES.test(name);
+  if (!isChange) return args;
   const isOpenFile = typeof target === "number" || "stat" in Object(target);
-  if (isOpenFile && !opened.get(run)?.has(target)) return args;
+  if (isOpenFile && !opened.get(sandbox)?.has(target)) return args;
   if (typeof target === "number" && name.startsWith("write")) {
-    return args.with(0, nullDevice ??= openSync(devNull, "w"));
+    nullDevice ??= openSync(devNull, "w");
+    return args.with(0, nullDevice);
   }
   throw new Error(
-    `Process ${run.processName} has exited, so it cannot call ${name}. ` +
+    `Process ${sandbox.processName} has exited, so it cannot call ${name}. ` +
       "If processes share this file, open it before the run",
   );
 }
 
 /** Calls a function that opens a file, in any calling style, and records the file in `opened`. */
-function open(run: Surroundings, call: Call, args: unknown[]): unknown {
+function open(sandbox: Sandbox, call: Call, args: unknown[]): unknown {
   const note = (file: unknown): unknown => {
-    opened.set(run, (opened.get(run) ?? new Set()).add(file));
+    opened.set(sandbox, (opened.get(sandbox) ?? new Set()).add(file));
     return file;
   };
   const callback = args.at(-1);
@@ -98,11 +100,11 @@ function open(run: Surroundings, call: Call, args: unknown[]): unknown {
 /**
  * Returns a function that makes the real call for a sandbox, with the rules for exited processes.
  */
-function callOf(run: Surroundings, name: string, target: unknown, real: Call): Call {
-  const outside: Call = (args) => runs.run(undefined, real, args);
+function callOf(sandbox: Sandbox, name: string, target: unknown, real: Call): Call {
+  const outside: Call = (args) => sandboxContext.run(undefined, real, args);
   return (given) => {
-    const args = run.hasExited ? afterExit(run, name, target, given) : given;
-    return OPENS.test(name) ? open(run, outside, args) : outside(args);
+    const args = sandbox.hasExited ? afterExit(sandbox, name, target, given) : given;
+    return OPENS.test(name) ? open(sandbox, outside, args) : outside(args);
   };
 }
 
@@ -110,23 +112,29 @@ function callOf(run: Surroundings, name: string, target: unknown, real: Call): C
  * Wraps a file function so that virtual time waits for it, and guards its synchronous twin against
  * exited processes. `isMethod` is true if the file is the call's `this`, not its first argument.
  */
-export function holdFor(owner: object, key: string | symbol, form: Form, isMethod = false): void {
+export function wrapFileCall(
+  owner: object,
+  key: string | symbol,
+  style: CallStyle,
+  isMethod = false,
+): void {
   const name = String(key);
   wrap(owner, key, {
     apply(real, self, args) {
-      const [caller, target] = [runs.getStore(), isMethod ? self : args[0]];
-      if (caller === undefined || (TRANSFERS.test(name) && !isRegular(target))) {
+      const caller = sandboxContext.getStore();
+      const target = isMethod ? self : args[0];
+      if (caller === undefined || (MAY_BLOCK.test(name) && !isRegular(target))) {
         return Reflect.apply(real, self, args);
       }
-      if (liveRun() === undefined) {
-        excuse(caller);
+      if (liveSandbox() === undefined) {
+        expectWakeUp(caller);
         return Reflect.apply(real, self, args);
       }
       // Delay a change until the turn is over, so that an exit in the same turn prevents it.
       if (CHANGES.test(name) && caller.processName !== undefined && !caller.realWork.isHolding) {
         caller.realWork.holdForTurn(caller);
       }
-      return form(
+      return style(
         caller,
         callOf(caller, name, target, (given) => Reflect.apply(real, self, given)),
         args,
@@ -136,36 +144,38 @@ export function holdFor(owner: object, key: string | symbol, form: Form, isMetho
   if (!CHANGES.test(name) && !OPENS.test(name)) return;
   wrap(owner, `${name}Sync`, {
     apply(real, self, args) {
-      const caller = runs.getStore();
+      const caller = sandboxContext.getStore();
       const call: Call = (given) => Reflect.apply(real, self, given);
-      return (caller === undefined ? call : callOf(caller, name, isMethod ? self : args[0], call))(
-        args,
-      );
+      if (caller === undefined) return call(args);
+      const target = isMethod ? self : args[0];
+      return callOf(caller, name, target, call)(args);
     },
   });
 }
 
-export function withPromise(run: Surroundings, call: Call, args: unknown[]): Promise<unknown> {
-  return run.realWork.hold(run, () => call(args) as Promise<unknown>);
+export function withPromise(sandbox: Sandbox, call: Call, args: unknown[]): Promise<unknown> {
+  return sandbox.realWork.hold(sandbox, () => call(args) as Promise<unknown>);
 }
 
-export const withCallback: Form = (run, call, args) => {
+export const withCallback: CallStyle = (sandbox, call, args) => {
   const at = args.findLastIndex((each) => typeof each === "function");
   if (at === -1) return call(args);
-  const [callback, scope] = [args[at] as Real, scopeIn(run)];
+  const callback = args[at] as Real;
+  const scope = scopeIn(sandbox);
   const start = (): Promise<unknown[]> => {
     let finish: (results: unknown[]) => void;
     const results = new Promise<unknown[]>((resolve) => finish = resolve);
     call(args.with(at, (...given: unknown[]) => finish(given)));
     return results;
   };
-  return void run.realWork.hold(run, start).catch((error) => [error])
+  sandbox.realWork.hold(sandbox, start).catch((error) => [error])
     .then((results) => scope(() => callback(...results)));
+  return undefined;
 };
 
-export const withIterator: Form = (_run, call, args) => {
+export const withIterator: CallStyle = (_run, call, args) => {
   const iterator = (call(args) as AsyncIterable<unknown>)[Symbol.asyncIterator]();
-  for (const name of ["next", "return"]) holdFor(iterator, name, withPromise);
+  for (const name of ["next", "return"]) wrapFileCall(iterator, name, withPromise);
   return Object.assign(iterator, { [Symbol.asyncIterator]: () => iterator });
 };
 

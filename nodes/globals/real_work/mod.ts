@@ -7,7 +7,7 @@ import { wrap } from "../routing.ts";
 import { routeComputations } from "./computations.ts";
 import { routeDenoFiles } from "./deno_files.ts";
 import { routeNodeFiles } from "./node_files.ts";
-import { callingRun } from "./races.ts";
+import { callingSandbox } from "./races.ts";
 
 export function routeRealWork(): void {
   routeComputations();
@@ -17,7 +17,10 @@ export function routeRealWork(): void {
   // closed socket. So responding checks for a race too.
   for (const name of ["writeHead", "end"]) {
     wrap(http.ServerResponse.prototype, name, {
-      apply: (real, self, args) => (callingRun(), Reflect.apply(real, self, args)),
+      apply(real, self, args) {
+        callingSandbox();
+        return Reflect.apply(real, self, args);
+      },
     });
   }
 }

@@ -3,36 +3,37 @@
  */
 import type { FileHandle } from "node:fs/promises";
 import { promisify } from "node:util";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { fs } from "../builtins.ts";
-import { liveRun, wrap } from "../routing.ts";
-import { runs } from "../runs.ts";
+import { liveSandbox, wrap } from "../routing.ts";
+import { sandboxContext } from "../sandbox_context.ts";
 import {
-  type Form,
-  holdFor,
+  type CallStyle,
   isRegular,
   isStream,
   withCallback,
   withIterator,
   withPromise,
+  wrapFileCall,
 } from "./file_calls.ts";
 
 type WriteOptions = { readonly flag?: string; readonly mode?: number } | undefined;
 
-const OF_HANDLE =
+const HANDLE_METHODS =
   "chmod chown close datasync read readFile readv stat sync truncate utimes write writev";
 
 /**
  * Wraps the methods of one file handle. The prototype cannot be wrapped instead: the class is not
  * exported, and in Node.js each handle has its own `close`.
  */
-function holdForHandle(handle: FileHandle): FileHandle {
-  for (const name of OF_HANDLE.split(" ")) holdFor(handle, name, withPromise, true);
-  for (const name of ["writeFile", "appendFile"]) holdFor(handle, name, writingToHandle, true);
+function wrapHandle(handle: FileHandle): FileHandle {
+  for (const name of HANDLE_METHODS.split(" ")) wrapFileCall(handle, name, withPromise, true);
+  for (const name of ["writeFile", "appendFile"]) wrapFileCall(handle, name, writingToHandle, true);
   wrap(handle, "readableWebStream", {
     apply(real, self, args) {
-      const [run, stream] = [liveRun(), Reflect.apply(real, self, args) as ReadableStream];
-      return run !== undefined && isRegular(handle) ? heldStream(run, stream) : stream;
+      const sandbox = liveSandbox();
+      const stream = Reflect.apply(real, self, args) as ReadableStream;
+      return sandbox !== undefined && isRegular(handle) ? heldStream(sandbox, stream) : stream;
     },
   });
   return handle;
@@ -42,7 +43,7 @@ function holdForHandle(handle: FileHandle): FileHandle {
  * Returns a web stream of a file whose reads hold virtual time. A byte stream already calls the
  * handle's wrapped `read`. The other kind, which Node.js 20 creates, is native and needs a wrapper.
  */
-function heldStream(run: Surroundings, stream: ReadableStream): ReadableStream {
+function heldStream(sandbox: Sandbox, stream: ReadableStream): ReadableStream {
   try {
     stream.getReader({ mode: "byob" }).releaseLock();
     return stream;
@@ -50,9 +51,9 @@ function heldStream(run: Surroundings, stream: ReadableStream): ReadableStream {
     const reader = stream.getReader();
     return new ReadableStream({
       async pull(held) {
-        const { done, value } = await run.realWork.hold(
-          run,
-          () => runs.run(undefined, () => reader.read()),
+        const { done, value } = await sandbox.realWork.hold(
+          sandbox,
+          () => sandboxContext.run(undefined, () => reader.read()),
         );
         if (done) held.close();
         else held.enqueue(value);
@@ -62,16 +63,19 @@ function heldStream(run: Surroundings, stream: ReadableStream): ReadableStream {
   }
 }
 
-const writingToHandle: Form = async (run, call, [data, ...rest]) => {
+const writingToHandle: CallStyle = async (sandbox, call, [data, ...rest]) => {
   for await (const piece of isStream(data) ? data : [data]) {
-    await withPromise(run, call, [piece, ...rest]);
+    await withPromise(sandbox, call, [piece, ...rest]);
   }
 };
 
-function writing(defaultFlag: string): Form {
-  return async (run, call, args) => {
+function writing(defaultFlag: string): CallStyle {
+  return async (sandbox, call, args) => {
     const [file, data, options] = args as [string | FileHandle, unknown, WriteOptions];
-    if (!isStream(data)) return void await withPromise(run, call, args);
+    if (!isStream(data)) {
+      await withPromise(sandbox, call, args);
+      return;
+    }
     const handle = "fd" in Object(file)
       ? file as FileHandle
       : await fs.promises.open(file as string, options?.flag ?? defaultFlag, options?.mode);
@@ -84,26 +88,29 @@ function writing(defaultFlag: string): Form {
 }
 
 export function routeNodeFiles(): void {
-  const { promises, promises: { open }, Dir } = fs;
+  const { promises, Dir } = fs;
+  const { open } = promises;
   // Handles that are opened outside a run are wrapped too, because a run may use them later.
-  Object.assign(promises, { open: (...args: [string]) => open(...args).then(holdForHandle) });
-  holdFor(promises, "writeFile", writing("w"));
-  holdFor(promises, "appendFile", writing("a"));
-  holdFor(promises, "glob", withIterator);
-  holdFor(fs.exists, promisify.custom, withPromise);
-  holdFor(fs.realpath, "native", withCallback);
+  Object.assign(promises, { open: (...args: [string]) => open(...args).then(wrapHandle) });
+  wrapFileCall(promises, "writeFile", writing("w"));
+  wrapFileCall(promises, "appendFile", writing("a"));
+  wrapFileCall(promises, "glob", withIterator);
+  wrapFileCall(fs.exists, promisify.custom, withPromise);
+  wrapFileCall(fs.realpath, "native", withCallback);
   // Wrap each function that has a `Sync` twin. That leaves out watchers, which never finish.
   for (const twin of Object.keys(fs).filter((name) => name.endsWith("Sync"))) {
     const name = twin.slice(0, -"Sync".length);
-    holdFor(fs, name, withCallback);
-    holdFor(promises, name, withPromise);
+    wrapFileCall(fs, name, withCallback);
+    wrapFileCall(promises, name, withPromise);
   }
   for (const name of ["read", "close"]) {
-    holdFor(
+    wrapFileCall(
       Dir.prototype,
       name,
-      (run, call, args) => (args[0] ? withCallback : withPromise)(run, call, args),
+      (sandbox, call, args) => (args[0] ? withCallback : withPromise)(sandbox, call, args),
     );
   }
-  for (const name of ["entries", Symbol.asyncIterator]) holdFor(Dir.prototype, name, withIterator);
+  for (const name of ["entries", Symbol.asyncIterator]) {
+    wrapFileCall(Dir.prototype, name, withIterator);
+  }
 }

@@ -10,17 +10,17 @@
  */
 import { executionAsyncResource } from "node:async_hooks";
 import type { RealWork } from "../../../lib/own_code/real_work.ts";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { framesBelow } from "../frames.ts";
 import { Hooks } from "../hooks.ts";
-import { runs } from "../runs.ts";
+import { sandboxContext } from "../sandbox_context.ts";
 
 /** What the race detector has recorded during one instant of a run's virtual time. */
 interface Moment {
   readonly number: number;
   readonly created: WeakSet<object>;
   immediates: number;
-  isExcused: boolean;
+  isWakeUpExpected: boolean;
 }
 
 /**
@@ -36,52 +36,57 @@ const hooks = new Hooks({ init: onCreated, before: onWoken });
 function momentOf(work: RealWork): Moment {
   const last = moments.get(work);
   if (last?.number === work.moment) return last;
-  const moment = { number: work.moment, created: new WeakSet(), immediates: 0, isExcused: false };
+  const moment = {
+    number: work.moment,
+    created: new WeakSet(),
+    immediates: 0,
+    isWakeUpExpected: false,
+  };
   moments.set(work, moment);
   return moment;
 }
 
 function onCreated(resource: object, type?: unknown): void {
-  const run = runs.getStore();
-  if (run === undefined) return;
-  const work = run.realWork;
+  const sandbox = sandboxContext.getStore();
+  if (sandbox === undefined) return;
+  const work = sandbox.realWork;
   if (work.isInTurn) momentOf(work).created.add(resource);
   // The runtime uses real immediates, as in a `Blob`'s stream. An extra turn lets them run.
-  if (type === "Immediate" && !run.isOver && momentOf(work).immediates++ < IMMEDIATES_MAX) {
-    work.holdForTurn(run);
+  if (type === "Immediate" && !sandbox.isOver && momentOf(work).immediates++ < IMMEDIATES_MAX) {
+    work.holdForTurn(sandbox);
   }
 }
 
 function onWoken(resource?: object): void {
-  for (const { realWork: work } of hooks.runs) {
+  for (const { realWork: work } of hooks.mainSandboxes) {
     if (work.isInTurn) continue;
     const moment = momentOf(work);
-    moment.isExcused ||= moment.created.has(resource ?? executionAsyncResource());
+    moment.isWakeUpExpected ||= moment.created.has(resource ?? executionAsyncResource());
   }
 }
 
-export function watchForRaces(main: Surroundings): void {
+export function watchForRaces(main: Sandbox): void {
   hooks.enableFor(main);
 }
 
 /** Declares that the run's code is about to run outside a turn, and that this is not a race. */
-export function excuse(run: Surroundings | undefined): void {
-  if (run !== undefined) momentOf(run.realWork).isExcused = true;
+export function expectWakeUp(sandbox: Sandbox | undefined): void {
+  if (sandbox !== undefined) momentOf(sandbox.realWork).isWakeUpExpected = true;
 }
 
 /**
  * Returns the sandbox of the calling code, even if its run is over, or undefined outside any run.
  * Reports a race if that code is running outside a turn unexpectedly.
  */
-export function callingRun(): Surroundings | undefined {
-  const run = runs.getStore();
-  if (run === undefined) return undefined;
-  const work = run.realWork;
-  if (!work.isInTurn && work.race === null && !momentOf(work).isExcused) {
+export function callingSandbox(): Sandbox | undefined {
+  const sandbox = sandboxContext.getStore();
+  if (sandbox === undefined) return undefined;
+  const work = sandbox.realWork;
+  if (!work.isInTurn && work.race === null && !momentOf(work).isWakeUpExpected) {
     // Warn outside the run, because a test runner's `console` may read the clock.
-    runs.run(undefined, (place) => work.noteRace(place), placeOfCaller());
+    sandboxContext.run(undefined, (place) => work.noteRace(place), placeOfCaller());
   }
-  return run;
+  return sandbox;
 }
 
 /** Returns the file and line of the nearest caller in the application, or else in a library. */

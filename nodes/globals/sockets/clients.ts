@@ -8,7 +8,7 @@ import { Buffer } from "node:buffer";
 import http from "node:http";
 import net from "node:net";
 import tls from "node:tls";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { isWrapper, type Real, wrap } from "../routing.ts";
 import {
   type Address,
@@ -27,7 +27,7 @@ import {
 } from "./memory_handle.ts";
 import { acceptAtNode } from "./node_server.ts";
 import { warnOfSocket } from "./options.ts";
-import { callingRun } from "../real_work/races.ts";
+import { callingSandbox } from "../real_work/races.ts";
 import { refusalOf } from "./real_sockets.ts";
 import { listenerAt } from "./servers.ts";
 import { mayBeInRun, untilKnown } from "./starting_servers.ts";
@@ -45,7 +45,7 @@ const POOL = Symbol("pool");
 
 /** The address that each socket connected to. A run may use a real connection opened before it. */
 const realAddresses = new WeakMap<net.Socket, string>();
-const pools = new WeakMap<Surroundings, number>();
+const pools = new WeakMap<Sandbox, number>();
 let poolCount = 0;
 /**
  * Code that runs inside this context cannot connect outside the run. Such a connection fails with
@@ -57,11 +57,11 @@ function originOf({ host, port }: Address): string {
   return `http://${host?.toLowerCase()}${Number(port) === 80 ? "" : `:${port}`}`;
 }
 
-function isInRun(run: Surroundings, address: Address): boolean {
-  return mayBeInRun(run, address) || run.nodeAt(`${originOf(address)}/`) !== undefined;
+function isInRun(sandbox: Sandbox, address: Address): boolean {
+  return mayBeInRun(sandbox, address) || sandbox.nodeAt(`${originOf(address)}/`) !== undefined;
 }
 
-function routeTo({ network }: Surroundings, options: Options, isNode: boolean): Route {
+function routeTo({ network }: Sandbox, options: Options, isNode: boolean): Route {
   const freePort = CLIENT_PORTS.first + network.uint32() % CLIENT_PORTS.count;
   const latencyMs = isNode ? null : LATENCY_MS.least + LATENCY_MS.spread * network.float();
   if (options.path) return { local: {}, remote: {}, latencyMs };
@@ -72,48 +72,53 @@ function routeTo({ network }: Surroundings, options: Options, isNode: boolean): 
 }
 
 /**
- * Connects a socket in memory. Calls `leave` instead if the address turns out to belong to neither
- * a node nor a server of the run.
+ * Connects a socket in memory. Calls `connectForReal` instead if the address turns out to belong to
+ * neither a node nor a server of the run.
  */
 function connectInRun(
-  run: Surroundings,
+  sandbox: Sandbox,
   given: net.Socket,
   address: Options,
-  leave: () => void,
+  connectForReal: () => void,
 ): net.Socket {
   const socket = given as InnerSocket;
   const origin = originOf(address);
-  const node = run.nodeAt(`${origin}/`);
+  const node = sandbox.nodeAt(`${origin}/`);
   const { timeout = 0 } = socket;
   if (socket.destroyed) Reflect.get(socket, "_undestroy").call(socket);
   // Stop the real idle timer that `net.connect` has started. A virtual one replaces it below.
   socket.setTimeout(0);
-  const route = routeTo(run, address, node !== undefined);
-  const handle = new MemoryHandle(socket, run, route);
+  const route = routeTo(sandbox, address, node !== undefined);
+  const handle = new MemoryHandle(socket, sandbox, route);
   socket.setTimeout(timeout);
   socket.connecting = true;
   noteConnection(handle);
   const arrive = (late: readonly string[]): void => {
     if (handleOf(socket) !== handle) return;
-    const listener = listenerAt(run, address);
+    const listener = listenerAt(sandbox, address);
     const isKnown = node !== undefined || listener !== undefined;
-    if (isKnown) warnOfSocket(run, socket, address);
+    const tryAccept = (): boolean | undefined =>
+      node === undefined ? listener?.accept(handle) : acceptAtNode(node, origin, handle);
+    if (isKnown) warnOfSocket(sandbox, socket, address);
     if (isKnown && isBlocked(socket, route.remote.address)) {
       const error = systemError("connect", "ERR_IP_BLOCKED", textOf(address));
       handle.notify(() => socket.destroy(error));
-    } else if (node === undefined ? listener?.accept(handle) : acceptAtNode(node, origin, handle)) {
+    } else if (tryAccept()) {
       handle.notify(() => connected(socket));
     } else if (!isKnown && late.length === 0) {
-      handle.notify(() => (handle.release(), leave()));
+      handle.notify(() => {
+        handle.release();
+        connectForReal();
+      });
     } else {
       const why = late.length > 0 ? `: the start of ${late.join(", ")} has not returned` : "";
       const error = systemError("connect", "ECONNREFUSED", textOf(address) + why);
       const refuse = (): unknown => socket.destroy(Object.assign(error, infoOf(address)));
       // A refusal takes 1 ms. Otherwise a loop that retries at once would stop virtual time.
-      run.main.after(1, () => handle.notify(refuse));
+      sandbox.main.after(1, () => handle.notify(refuse));
     }
   };
-  handle.afterTravel(() => node === undefined ? untilKnown(run, address, arrive) : arrive([]));
+  handle.afterLatency(() => node === undefined ? untilKnown(sandbox, address, arrive) : arrive([]));
   return socket;
 }
 
@@ -131,22 +136,22 @@ export function areSocketsMocked(): boolean {
 const CONNECT: ProxyHandler<Real> = {
   apply(real, socket: InnerSocket, args) {
     const [address, callback] = readArguments(args);
-    const run = callingRun();
+    const sandbox = callingSandbox();
     realAddresses.set(socket, textOf(address));
     // nock takes over this socket's writes, and opens another socket for requests it lets through.
     const isMock = Object.hasOwn(socket, "_writeGeneric");
-    if (run === undefined || isMock) return Reflect.apply(real, socket, args);
-    const leave = (): unknown => {
+    if (sandbox === undefined || isMock) return Reflect.apply(real, socket, args);
+    const connectForReal = (): unknown => {
       const refusal = confined.getStore() ?? refusalOf(textOf(address));
       if (refusal === null) return Reflect.apply(real, socket, [address]);
       socket.connecting = true;
-      Promise.resolve().then(() => run.deliver(() => socket.destroy(refusal)));
+      Promise.resolve().then(() => sandbox.deliver(() => socket.destroy(refusal)));
       return socket;
     };
     if (callback) socket.once("connect", callback);
-    return socket instanceof tls.TLSSocket || !isInRun(run, address)
-      ? leave()
-      : connectInRun(run, socket, address, leave);
+    return socket instanceof tls.TLSSocket || !isInRun(sandbox, address)
+      ? connectForReal()
+      : connectInRun(sandbox, socket, address, connectForReal);
   },
 };
 
@@ -154,7 +159,7 @@ const WRITE: ProxyHandler<Real> = {
   apply(real, socket: InnerSocket, args) {
     const [isMany, data, encoding, done] = args;
     // While the socket is connecting, the runtime buffers the write and repeats this call later.
-    if (socket.connecting || callingRun() === undefined && !handleOf(socket)) {
+    if (socket.connecting || (callingSandbox() === undefined && !handleOf(socket))) {
       return Reflect.apply(real, socket, args);
     }
     const handle = handleOf(socket);
@@ -218,12 +223,12 @@ const START_TLS: ProxyHandler<Real> = {
  */
 const ADD_REQUEST: ProxyHandler<Real> = {
   apply(real, agent, [request, options, ...rest]) {
-    const run = callingRun();
-    if (run !== undefined && isInRun(run, { ...options, path: options.socketPath })) {
-      if (!pools.has(run)) pools.set(run, ++poolCount);
-      const pool = `:pool ${pools.get(run)}:`;
+    const sandbox = callingSandbox();
+    if (sandbox !== undefined && isInRun(sandbox, { ...options, path: options.socketPath })) {
+      if (!pools.has(sandbox)) pools.set(sandbox, ++poolCount);
+      const pool = `:pool ${pools.get(sandbox)}:`;
       options = { ...options, [POOL]: pool };
-      const forget = run.onEnd(() => {
+      const forget = sandbox.onEnd(() => {
         for (const name in agent.requests) if (name.includes(pool)) delete agent.requests[name];
       });
       request.once("socket", forget);

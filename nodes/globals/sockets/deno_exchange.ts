@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { nextTick } from "node:process";
-import { runs } from "../runs.ts";
+import { sandboxContext } from "../sandbox_context.ts";
 import { headersOf } from "./server_fetch.ts";
 
 interface Service {
@@ -43,17 +43,17 @@ export async function answer(
 }
 
 function serverError(error: unknown): Response {
-  const run = runs.getStore();
+  const sandbox = sandboxContext.getStore();
   // After a simulated exit, print nothing: a real process would already be gone.
-  if (!run?.hasExited) console.error(error);
+  if (!sandbox?.hasExited) console.error(error);
   // A correct handler may throw when the store fails. But a failed assertion or an undefined
   // variable is a bug that the status 500 would hide, so warn of it.
   if (
-    run?.hasEnded === false && ["AssertionError", "ReferenceError"].includes(Object(error).name)
+    sandbox?.hasEnded === false && ["AssertionError", "ReferenceError"].includes(Object(error).name)
   ) {
-    run.live.warnings.add(
+    sandbox.live.warnings.add(
       "error in Deno.serve",
-      `Seed ${run.live.scenario.seed} has an error that Deno.serve has only answered with 500: ${error}`,
+      `Seed ${sandbox.live.scenario.seed} has an error that Deno.serve has only answered with 500: ${error}`,
     );
   }
   return new Response(new TextEncoder().encode("Internal Server Error"), { status: 500 });
@@ -112,7 +112,9 @@ function bodyOf(message: IncomingMessage, reply: ServerResponse): ReadableStream
       stream.close();
       stream.byobRequest?.respond(0);
     },
-    cancel: () => void chunks?.return?.().then(() => message.resume()),
+    cancel() {
+      chunks?.return?.().then(() => message.resume());
+    },
   });
 }
 
@@ -126,7 +128,9 @@ async function send({ status, headers, body }: Response, reply: ServerResponse):
   if (body === null) return sendWhole(new Uint8Array(), reply);
 
   const reader = body.getReader();
-  const cancel = (): void => void reader.cancel("resource closed").catch(() => {});
+  const cancel = (): void => {
+    reader.cancel("resource closed").catch(() => {});
+  };
   // A `Response` does not expose its length. A string or buffer body can be recognised all the
   // same: it arrives as a single chunk that is ready at once.
   const reads = [reader.read(), reader.read()];

@@ -3,14 +3,14 @@
  */
 import http from "node:http";
 import type { AddressInfo, Socket } from "node:net";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
-import { liveRun, type Real, wrap } from "../routing.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
+import { liveSandbox, type Real, wrap } from "../routing.ts";
 import { type Address, isPort } from "./addresses.ts";
 import { answer, requestsInMemory } from "./deno_exchange.ts";
 import { handleOf } from "./memory_handle.ts";
 import { warnOfOptions } from "./options.ts";
 import { isDead, noteRealDenoServer, serveOnRealPort } from "./real_servers.ts";
-import { callingRun } from "../real_work/races.ts";
+import { callingSandbox } from "../real_work/races.ts";
 import { leftOpenAt, listenInMemory } from "./servers.ts";
 
 interface Options extends Deno.ServeOptions {
@@ -71,14 +71,14 @@ function shutdownOf(server: http.Server): () => Promise<void> {
 }
 
 function serveInMemory(
-  run: Surroundings,
+  sandbox: Sandbox,
   address: Address,
   options: Options,
   handler: Deno.ServeHandler,
 ): Deno.HttpServer {
   const server = http.createServer(LIKE_DENO);
-  warnOfOptions(run, "Deno.serve", options);
-  const inUse = isDead(run) ? null : listenInMemory(run, server, address);
+  warnOfOptions(sandbox, "Deno.serve", options);
+  const inUse = isDead(sandbox) ? null : listenInMemory(sandbox, server, address);
   if (inUse !== null) {
     const error = new Deno.errors.AddrInUse(`Address already in use (${inUse.message})`);
     throw Object.assign(error, { code: "EADDRINUSE" });
@@ -90,10 +90,10 @@ function serveInMemory(
   const shutdown = shutdownOf(server);
   options.signal?.addEventListener("abort", () => server.close().closeAllConnections());
   // There is no default `onListen`, as Deno's would print a line for every seed and restart.
-  if (!isDead(run)) options.onListen?.(addr);
+  if (!isDead(sandbox)) options.onListen?.(addr);
   return {
     addr,
-    finished: new Promise((resolve) => server.once("close", () => run.deliver(resolve))),
+    finished: new Promise((resolve) => server.once("close", () => sandbox.deliver(resolve))),
     shutdown,
     ref() {},
     unref() {},
@@ -103,33 +103,34 @@ function serveInMemory(
 
 const SERVE: ProxyHandler<Real> = {
   apply(real, self, args) {
-    const run = callingRun();
+    const sandbox = callingSandbox();
     const options: Options = typeof args[0] === "function" ? {} : args[0] ?? {};
     const handler = [args[0], args[1], options.handler].find((each) => typeof each === "function");
     const { path, hostname, port } = options;
     const address: Address = path ? { path } : { host: hostname ?? "0.0.0.0", port: port ?? 8000 };
     if (handler === undefined) return Reflect.apply(real, self, args);
     const isReal = REAL_OPTIONS.some((name) => Reflect.get(options, name)) || !isPort(address.port);
-    if (run !== undefined && (isDead(run) || !isReal)) {
-      return serveInMemory(run, address, options, handler);
+    if (sandbox !== undefined && (isDead(sandbox) || !isReal)) {
+      return serveInMemory(sandbox, address, options, handler);
     }
     leftOpenAt(address)?.discard();
-    return run === undefined
+    return sandbox === undefined
       ? noteRealDenoServer(Reflect.apply(real, self, args) as Deno.HttpServer, false)
-      : serveOnRealPort(run, real, options, handler);
+      : serveOnRealPort(sandbox, real, options, handler);
   },
 };
 
 const UPGRADE: ProxyHandler<Real> = {
   apply(real, self, args) {
-    const run = liveRun();
+    const sandbox = liveSandbox();
     const [request, options] = args;
     const isInMemory = requestsInMemory.has(request) || handleOf(options?.socket ?? {});
-    if (run === undefined || !isInMemory) return Reflect.apply(real, self, args);
-    const why = `Seed ${run.live.scenario.seed} has called Deno.upgradeWebSocket, which cannot ` +
+    if (sandbox === undefined || !isInMemory) return Reflect.apply(real, self, args);
+    const why =
+      `Seed ${sandbox.live.scenario.seed} has called Deno.upgradeWebSocket, which cannot ` +
       "work in memory. Test that route outside a run";
     // Warn as well as throw, because the server would turn the error into a mere status 500.
-    run.live.warnings.add("upgradeWebSocket", why);
+    sandbox.live.warnings.add("upgradeWebSocket", why);
     throw new Deno.errors.NotSupported(why);
   },
 };

@@ -7,10 +7,10 @@ import { Buffer } from "node:buffer";
 import type { AddressInfo, Socket } from "node:net";
 import { nextTick } from "node:process";
 import type { Wait } from "../../../lib/own_code/live_run.ts";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { promises } from "../builtins.ts";
 import { type Scope, scopeIn } from "../routing.ts";
-import { runs } from "../runs.ts";
+import { sandboxContext } from "../sandbox_context.ts";
 
 /** A `net.Socket` with the undocumented fields that both Node.js and Deno have. */
 export interface InnerSocket extends Socket {
@@ -57,7 +57,7 @@ export class MemoryHandle {
   #front: InnerSocket;
   readonly #route: Route;
   #peer: MemoryHandle | undefined;
-  #owner!: Surroundings;
+  #owner!: Sandbox;
   #scope!: Scope;
   #disown: (() => void) | undefined;
   #idleTimer: Wait | undefined;
@@ -70,23 +70,26 @@ export class MemoryHandle {
   #isShutDown = false;
   #isClosed = false;
 
-  constructor(socket: InnerSocket, owner: Surroundings, route: Route) {
-    this.#socket = this.#front = socket;
+  constructor(socket: InnerSocket, owner: Sandbox, route: Route) {
+    this.#socket = socket;
+    this.#front = socket;
     this.#route = route;
     socket._handle = this;
-    this.belongTo(owner);
+    this.setOwner(owner);
   }
 
-  get owner(): Surroundings {
+  get owner(): Sandbox {
     return this.#owner;
   }
 
-  belongTo(owner: Surroundings): void {
+  setOwner(owner: Sandbox): void {
     this.#owner = owner;
     this.#scope = scopeIn(owner);
     this.#disown?.();
     // Abandon the socket in a microtask, because the crash may come inside one of its own calls.
-    this.#disown = owner.onEnd(() => void Promise.resolve().then(() => this.#abandon()));
+    this.#disown = owner.onEnd(() => {
+      Promise.resolve().then(() => this.#abandon());
+    });
   }
 
   /** Detaches this handle from a socket that has not connected yet, so it can connect for real. */
@@ -98,7 +101,7 @@ export class MemoryHandle {
   }
 
   /** Makes `socket` the other end of this connection, and returns that end's handle. */
-  pairWith(socket: InnerSocket, owner: Surroundings): MemoryHandle {
+  pairWith(socket: InnerSocket, owner: Sandbox): MemoryHandle {
     const { local, remote, latencyMs } = this.#route;
     this.#peer = new MemoryHandle(socket, owner, { local: remote, remote: local, latencyMs });
     this.#peer.#peer = this;
@@ -106,14 +109,16 @@ export class MemoryHandle {
   }
 
   /** Runs the callback after this connection's one-way latency. */
-  afterTravel(act: () => void): void {
+  afterLatency(callback: () => void): void {
     const { main } = this.#owner;
-    if (!main.isOver) main.after(this.#route.latencyMs ?? 0, act);
+    if (!main.isOver) main.after(this.#route.latencyMs ?? 0, callback);
   }
 
   /** Runs the callback in the owner's sandbox once that can run, unless the socket has closed. */
-  notify(act: () => void): void {
-    this.#owner.deliver(() => this.#isClosed || this.#scope(act));
+  notify(callback: () => void): void {
+    this.#owner.deliver(() => {
+      if (!this.#isClosed) this.#scope(callback);
+    });
   }
 
   /** Restarts the socket's idle timeout, in virtual time. */
@@ -125,14 +130,14 @@ export class MemoryHandle {
       front.timeout,
       () => this.#scope(() => front.emit("timeout")),
     );
-    this.#idleTimer.keep(false);
+    this.#idleTimer.keepAlive(false);
   }
 
   write(chunks: readonly Uint8Array[], done: () => void): void {
     const bytes = Buffer.concat(chunks);
     const peer = this.#peer as MemoryHandle;
     this.bytesWritten += bytes.length;
-    this.#pass(true, () => this.afterTravel(() => peer.#receive(bytes)));
+    this.#pass(true, () => this.afterLatency(() => peer.#receive(bytes)));
     peer.#unreadBytes += bytes.length;
     if (peer.#unreadBytes > WINDOW_BYTES) this.#blockedWrite = done;
     else if (!this.#owner.hasEnded) done();
@@ -141,7 +146,7 @@ export class MemoryHandle {
   /** Destroys the socket at the other end with `error`, after the connection's latency. */
   resetPeer(error: Error = systemError("read", "ECONNRESET")): void {
     const peer = this.#peer;
-    this.afterTravel(() => peer?.notify(() => peer.#socket.destroy(error)));
+    this.afterLatency(() => peer?.notify(() => peer.#socket.destroy(error)));
   }
 
   readStart(): number {
@@ -151,7 +156,7 @@ export class MemoryHandle {
     const done = peer.#blockedWrite;
     if (done === undefined || this.#unreadBytes > WINDOW_BYTES) return 0;
     peer.#blockedWrite = undefined;
-    this.afterTravel(() => peer.notify(done));
+    this.afterLatency(() => peer.notify(done));
     return 0;
   }
 
@@ -192,9 +197,9 @@ export class MemoryHandle {
     });
   }
 
-  #pass(isLeaving: boolean, act: () => void): void {
-    if (this.#route.latencyMs === null) this.#owner.deliver(act);
-    else this.#owner.pass({ isLeaving, isWrite: isLeaving }, act);
+  #pass(isOutgoing: boolean, callback: () => void): void {
+    if (this.#route.latencyMs === null) this.#owner.deliver(callback);
+    else this.#owner.deliverMessage({ isOutgoing, isWrite: isOutgoing }, callback);
   }
 
   #receive(bytes: Buffer): void {
@@ -203,7 +208,9 @@ export class MemoryHandle {
       if (this.#isClosed) return;
       this.bytesRead += bytes.length;
       this.touch();
-      this.#scope(() => this.reading = this.#socket.push(bytes));
+      this.#scope(() => {
+        this.reading = this.#socket.push(bytes);
+      });
       if (this.reading) this.readStart();
     });
   }
@@ -214,7 +221,7 @@ export class MemoryHandle {
     if (this.#isClosed && peer.#blockedWrite !== undefined) this.resetPeer();
     if (this.#isShutDown) return;
     this.#isShutDown = true;
-    this.afterTravel(() =>
+    this.afterLatency(() =>
       peer.notify(() => {
         peer.#socket.push(null);
         peer.#socket.read(0);
@@ -247,7 +254,7 @@ function discard(socket: InnerSocket): void {
   socket.destroy();
   Reflect.apply(emit, socket, ["agentRemove"]);
   // Close the HTTP parser by hand. It is never garbage-collected, and would retain the whole run.
-  runs.run(undefined, () => promises.scheduler.yield()).then(() => {
+  sandboxContext.run(undefined, () => promises.scheduler.yield()).then(() => {
     socket.parser?.remove?.();
     socket.parser?.close();
     socket.parser = null;

@@ -37,7 +37,9 @@ function serve(request: http.IncomingMessage, response: http.ServerResponse): vo
     Object.entries(request.headers).map(([name, value]) => [name, String(value)]),
   );
   const caller = new AbortController();
-  response.on("close", () => response.writableEnded || caller.abort());
+  response.on("close", () => {
+    if (!response.writableEnded) caller.abort();
+  });
   // Send no `date` header, because `node:http` would take it from the real clock.
   response.sendDate = false;
   const receiver: Receiver = {

@@ -5,7 +5,7 @@
  * in-memory connection never delays small packets, loses its peer silently, or waits in a queue.
  */
 import net from "node:net";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import type { Address } from "./addresses.ts";
 
 const ONE_SERVER = "only one server can listen on a port";
@@ -28,9 +28,9 @@ const IGNORED = {
   "Deno.serve": { reusePort: ONE_SERVER, automaticCompression: "answers are sent as they are" },
 };
 
-export function warnOfOptions(run: Surroundings, call: keyof typeof IGNORED, given: object): void {
-  const { scenario: { seed }, warnings } = run.live;
-  if (run.hasEnded) return;
+export function warnOfOptions(sandbox: Sandbox, call: keyof typeof IGNORED, given: object): void {
+  const { scenario: { seed }, warnings } = sandbox.live;
+  if (sandbox.hasEnded) return;
   for (const [name, why] of Object.entries(IGNORED[call])) {
     if (!Reflect.get(given, name)) continue;
     warnings.add(
@@ -40,10 +40,10 @@ export function warnOfOptions(run: Surroundings, call: keyof typeof IGNORED, giv
   }
 }
 
-export function warnOfSocket(run: Surroundings, socket: net.Socket, address: Address): void {
+export function warnOfSocket(sandbox: Sandbox, socket: net.Socket, address: Address): void {
   // `onread` is an option of the socket's constructor, which stores its callback under a symbol.
   const key = Object.getOwnPropertySymbols(socket).find((each) => each.description === "kBufferCb");
-  warnOfOptions(run, "connect", {
+  warnOfOptions(sandbox, "connect", {
     onread: key && Reflect.get(socket, key),
     lookup: !address.path && !net.isIP(address.host ?? "") && Reflect.get(address, "lookup"),
   });

@@ -4,11 +4,11 @@
  */
 import dgram from "node:dgram";
 import type { AddressInfo, Server } from "node:net";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { promises } from "../builtins.ts";
-import { callingRun } from "../real_work/races.ts";
+import { callingSandbox } from "../real_work/races.ts";
 import { type Real, wrap } from "../routing.ts";
-import { runs } from "../runs.ts";
+import { sandboxContext } from "../sandbox_context.ts";
 import { realPorts } from "./real_sockets.ts";
 import { noteServer } from "./server_use.ts";
 
@@ -19,19 +19,19 @@ const REAL_PLACE = "a real port";
 
 const never = (): Promise<never> => new Promise(() => {});
 
-export function isDead(run: Surroundings | undefined): boolean {
-  return run !== undefined && (run.hasEnded || run.isOver);
+export function isDead(sandbox: Sandbox | undefined): boolean {
+  return sandbox !== undefined && (sandbox.hasEnded || sandbox.isOver);
 }
 
 /**
  * Calls `close` when the process ends, and returns a function that cancels this. A server of the
  * user's function itself stays open, because it may serve all seeds.
  */
-function endWithProcess(run: Surroundings, close: () => void): () => void {
-  return run.processName === undefined ? () => {} : run.onEnd(close);
+function endWithProcess(sandbox: Sandbox, close: () => void): () => void {
+  return sandbox.processName === undefined ? () => {} : sandbox.onEnd(close);
 }
 
-function warnOfPort({ live, realWork }: Surroundings, call: string, advice: string): void {
+function warnOfPort({ live, realWork }: Sandbox, call: string, advice: string): void {
   realWork.hasRealSockets = true;
   live.warnings.add(
     `port of ${call}`,
@@ -42,17 +42,17 @@ function warnOfPort({ live, realWork }: Surroundings, call: string, advice: stri
 
 export function noteRealServer(
   server: Server & { closeAllConnections?(): void },
-  run: Surroundings | undefined,
+  sandbox: Sandbox | undefined,
 ): void {
   server.prependOnceListener("listening", () => {
     const port = (server.address() as AddressInfo)?.port;
-    realPorts.set(port, run !== undefined);
+    realPorts.set(port, sandbox !== undefined);
     server.once("close", () => realPorts.delete(port));
   });
-  if (run === undefined) return;
-  noteServer(run, REAL_PLACE, "listened");
-  server.once("connection", () => noteServer(run, REAL_PLACE, "served"));
-  endWithProcess(run, () => {
+  if (sandbox === undefined) return;
+  noteServer(sandbox, REAL_PLACE, "listened");
+  server.once("connection", () => noteServer(sandbox, REAL_PLACE, "served"));
+  endWithProcess(sandbox, () => {
     server.close();
     server.closeAllConnections?.();
   });
@@ -67,7 +67,7 @@ export function noteRealDenoServer(server: Deno.HttpServer, isInRun: boolean): D
 
 /** Calls the real `Deno.serve` for code in a run, warns of it, and closes it with its process. */
 export function serveOnRealPort(
-  run: Surroundings,
+  sandbox: Sandbox,
   serve: Real,
   options: Deno.ServeOptions,
   handler: Deno.ServeHandler,
@@ -75,22 +75,22 @@ export function serveOnRealPort(
   const ending = new AbortController();
   const abort = (): void => ending.abort();
   const noting: Deno.ServeHandler = (request, info) => {
-    noteServer(run, REAL_PLACE, "served");
+    noteServer(sandbox, REAL_PLACE, "served");
     return handler(request, info);
   };
   const { onListen = () => {}, signal } = options;
   const server = serve({ ...options, onListen, signal: ending.signal }, noting) as Deno.HttpServer;
   const need = "cert" in options ? "TLS" : "this transport";
-  warnOfPort(run, `Deno.serve with ${need}`, "Serve plain HTTP on a port in this test");
-  noteServer(run, REAL_PLACE, "listened");
+  warnOfPort(sandbox, `Deno.serve with ${need}`, "Serve plain HTTP on a port in this test");
+  noteServer(sandbox, REAL_PLACE, "listened");
   signal?.addEventListener("abort", abort);
   const { shutdown, finished } = noteRealDenoServer(server, true);
-  const forget = endWithProcess(run, () => {
+  const forget = endWithProcess(sandbox, () => {
     abort();
     // Hold virtual time until the server has closed, because a restart may need the same port.
-    run.main.hold(finished);
+    sandbox.main.hold(finished);
   });
-  server.finished = finished.then(() => new Promise((resolve) => run.deliver(resolve)));
+  server.finished = finished.then(() => new Promise((resolve) => sandbox.deliver(resolve)));
   server.shutdown = () => {
     // Cancel the abort at the process's end: after a shutdown, it makes Deno throw uncaught.
     forget();
@@ -103,7 +103,7 @@ export function serveOnRealPort(
  * Returns a listener that never receives anything, for code whose sandbox has ended. Throwing an
  * error there instead could end the test runner.
  */
-function deafListener(addr: object): object {
+function idleListener(addr: object): object {
   const nothing = (): void => {};
   return {
     addr,
@@ -121,16 +121,16 @@ function deafListener(addr: object): object {
 function denoListen(name: string): ProxyHandler<Real> {
   return {
     apply(real, self, args) {
-      const run = callingRun();
-      if (isDead(run)) return deafListener(args[0]);
+      const sandbox = callingSandbox();
+      if (isDead(sandbox)) return idleListener(args[0]);
       const listener = Reflect.apply(real, self, args) as Deno.Listener;
-      if (run === undefined) return listener;
-      warnOfPort(run, `Deno.${name}`, "Use Deno.serve or node:net, or mock it");
-      endWithProcess(run, () => {
+      if (sandbox === undefined) return listener;
+      warnOfPort(sandbox, `Deno.${name}`, "Use Deno.serve or node:net, or mock it");
+      endWithProcess(sandbox, () => {
         try {
           listener.close();
           // Wait one real turn: Deno frees the port only when it has dropped the pending accept.
-          run.main.hold(runs.run(undefined, () => promises.scheduler.yield()));
+          sandbox.main.hold(sandboxContext.run(undefined, () => promises.scheduler.yield()));
         } catch (error) {
           // `BadResource` only means that the application has already closed the listener.
           if (!(error instanceof Deno.errors.BadResource)) throw error;
@@ -143,15 +143,15 @@ function denoListen(name: string): ProxyHandler<Real> {
 
 const BIND: ProxyHandler<Real> = {
   apply(real, socket: dgram.Socket, args) {
-    const run = callingRun();
-    if (isDead(run)) return socket;
+    const sandbox = callingSandbox();
+    if (isDead(sandbox)) return socket;
     Reflect.apply(real, socket, args);
     // `send` and `connect` bind implicitly with these options. Such a client socket may live in a
     // module and serve all seeds, so it is left open.
     const isClient = args[0]?.port === 0 && args[0].exclusive;
-    if (run === undefined || isClient) return socket;
-    warnOfPort(run, "bind of node:dgram", "Mock it");
-    const forget = endWithProcess(run, () => socket.close());
+    if (sandbox === undefined || isClient) return socket;
+    warnOfPort(sandbox, "bind of node:dgram", "Mock it");
+    const forget = endWithProcess(sandbox, () => socket.close());
     wrap(socket, "close", {
       apply(close, self, given) {
         forget();

@@ -4,7 +4,7 @@
  */
 import dgram from "node:dgram";
 import http2 from "node:http2";
-import { liveRun, type Real, wrap } from "../routing.ts";
+import { liveSandbox, type Real, wrap } from "../routing.ts";
 import { type Address, addressOf, textOf } from "./addresses.ts";
 
 /** The ports of this program's real servers. The value is true if a run started the server. */
@@ -19,14 +19,14 @@ export function isRealPort({ port }: Address): boolean {
  * socket with if that is forbidden, and otherwise null.
  */
 export function refusalOf(address: string): Error | null {
-  const run = liveRun();
-  if (run === undefined) return null;
-  const { scenario: { seed }, warnings } = run.live;
+  const sandbox = liveSandbox();
+  if (sandbox === undefined) return null;
+  const { scenario: { seed }, warnings } = sandbox.live;
   const advice =
     "If that is your server, let it listen inside the function, without TLS or HTTP/2, " +
     "and await that. If it is another service, mock it";
-  if (run.main.allowsRealSockets && !run.hasEnded) {
-    run.realWork.hasRealSockets = true;
+  if (sandbox.main.allowsRealSockets && !sandbox.hasEnded) {
+    sandbox.realWork.hasRealSockets = true;
     // Servers that runs start share one warning, because each run may get a different port.
     const isOwn = realPorts.get(Number(address.replace(/^(localhost|127\.0\.0\.1|\[::1\]):/, "")));
     warnings.add(
@@ -38,18 +38,24 @@ export function refusalOf(address: string): Error | null {
   }
   const error = new Error(`A real socket to ${address} is forbidden by realSockets. ${advice}`);
   // Fail the run directly as well, because the application may catch the error.
-  run.fail(error);
+  sandbox.fail(error);
   return error;
 }
 
 function watched(targetOf: (args: never, self: never) => string): ProxyHandler<Real> {
   const check = (args: unknown[], self?: unknown): void => {
-    const refusal = liveRun() && refusalOf(targetOf(args as never, self as never));
+    const refusal = liveSandbox() && refusalOf(targetOf(args as never, self as never));
     if (refusal) throw refusal;
   };
   return {
-    apply: (real, self, args) => (check(args, self), Reflect.apply(real, self, args)),
-    construct: (real, args, derived) => (check(args), Reflect.construct(real, args, derived)),
+    apply(real, self, args) {
+      check(args, self);
+      return Reflect.apply(real, self, args);
+    },
+    construct(real, args, derived) {
+      check(args);
+      return Reflect.construct(real, args, derived);
+    },
   };
 }
 

@@ -5,7 +5,7 @@
 import type http from "node:http";
 import { US_PER_MS } from "../../../lib/faults/link_rules.ts";
 import type { Wait } from "../../../lib/own_code/live_run.ts";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { wrap } from "../routing.ts";
 import { handleOf, type InnerSocket } from "./memory_handle.ts";
 
@@ -27,7 +27,7 @@ export function stopRealTimeouts(server: object, isInMemory: () => boolean): voi
  * Applies the server's timeouts to one connection. Call this after the server has received the
  * socket, so that the HTTP parser sees each chunk before this function's listener does.
  */
-export function limitRequests(server: http.Server, socket: InnerSocket, owner: Surroundings): void {
+export function limitRequests(server: http.Server, socket: InnerSocket, owner: Sandbox): void {
   const intervalMs = Reflect.get(server, "connectionsCheckingInterval") || CHECK_INTERVAL_MS;
   let begunMs: number | undefined;
   let timer: Wait | undefined;
@@ -38,7 +38,10 @@ export function limitRequests(server: http.Server, socket: InnerSocket, owner: S
   const onProgress = (): void => {
     timer?.cancel();
     // A connection that was upgraded, as to a WebSocket, has no HTTP parser and no timeouts.
-    if (!socket.parser) return void socket.off("data", onProgress);
+    if (!socket.parser) {
+      socket.off("data", onProgress);
+      return;
+    }
     const { incoming } = socket.parser;
     const nowMs = owner.live.world.now / US_PER_MS;
     const limitMs = (!incoming && server.headersTimeout) || server.requestTimeout;
@@ -46,7 +49,7 @@ export function limitRequests(server: http.Server, socket: InnerSocket, owner: S
     if (begunMs === undefined || !limitMs || owner.hasEnded) return;
     const checkMs = Math.ceil((begunMs + limitMs) / intervalMs) * intervalMs;
     timer = owner.after(Math.max(0, checkMs - nowMs), expire);
-    timer.keep(false);
+    timer.keepAlive(false);
   };
   socket.on("data", onProgress).on("close", () => timer?.cancel());
   onProgress();

@@ -7,7 +7,7 @@ import net from "node:net";
 import { pipeline, Readable, type Transform } from "node:stream";
 import tls from "node:tls";
 import zlib from "node:zlib";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { addressOf } from "./addresses.ts";
 import { areSocketsMocked, confined } from "./clients.ts";
 import { mayBeInRun } from "./starting_servers.ts";
@@ -26,7 +26,7 @@ const DECODERS = new Map<unknown, () => Transform>([
 
 /** Sends the request to a server inside the run or a mock. Returns null if none has the address. */
 export async function fetchFromServer(
-  run: Surroundings,
+  sandbox: Sandbox,
   request: Request,
   body: Body,
 ): Promise<Response | null> {
@@ -35,18 +35,20 @@ export async function fetchFromServer(
   const isPlain = url.protocol === "http:";
   const mayBeServed = areSocketsMocked()
     ? /^https?:$/.test(url.protocol)
-    : isPlain && mayBeInRun(run, address);
+    : isPlain && mayBeInRun(sandbox, address);
   if (!mayBeServed) return null;
   const connect = (): net.Socket => isPlain ? net.connect(address) : tls.connect(address);
   const refusal = new Error("nothing in the run serves this address");
-  return await confined.run(refusal, () => exchange(run, request, body, connect)).catch((error) => {
-    if (error?.cause === refusal) return null;
-    throw error;
-  });
+  return await confined.run(refusal, () => exchange(sandbox, request, body, connect)).catch(
+    (error) => {
+      if (error?.cause === refusal) return null;
+      throw error;
+    },
+  );
 }
 
 function exchange(
-  run: Surroundings,
+  sandbox: Sandbox,
   { url, method, headers, signal }: Request,
   body: Body,
   createConnection: () => net.Socket,
@@ -72,14 +74,20 @@ function exchange(
     let answer: http.IncomingMessage | undefined;
     signal.addEventListener(
       "abort",
-      () => run.deliver(() => (answer ?? request).destroy(signal.reason)),
+      () => sandbox.deliver(() => (answer ?? request).destroy(signal.reason)),
     );
     request.on(
       "error",
       (cause) => reject(signal.aborted ? signal.reason : new TypeError("fetch failed", { cause })),
     );
-    request.on("response", (message) => resolve(responseOf(answer = message, method, signal)));
-    if (body === null || "length" in body) return void request.end(body);
+    request.on("response", (message) => {
+      answer = message;
+      resolve(responseOf(message, method, signal));
+    });
+    if (body === null || "length" in body) {
+      request.end(body);
+      return;
+    }
     request.flushHeaders();
     Readable.from(body).on("error", (error) => request.destroy(error)).pipe(request);
   });
@@ -115,7 +123,9 @@ function responseOf(message: http.IncomingMessage, method: string, signal: Abort
         (cause) =>
           stream.error(signal.aborted ? signal.reason : new TypeError("terminated", { cause })),
       ),
-    cancel: () => void message.destroy(),
+    cancel() {
+      message.destroy();
+    },
   });
   return new Response(body, { status, statusText, headers });
 }
@@ -129,7 +139,8 @@ export function redirectOf(
   const { method, signal, redirect } = request;
   const location = answered.get("location");
   if (!REDIRECTS.includes(status) || location === null || redirect === "manual") return null;
-  const [url, headers] = [new URL(location, request.url), new Headers(request.headers)];
+  const url = new URL(location, request.url);
+  const headers = new Headers(request.headers);
   if (url.origin !== new URL(request.url).origin) {
     for (const name of ["authorization", "cookie"]) headers.delete(name);
   }

@@ -1,7 +1,7 @@
 /** Records whether the servers of processes were used, so that `fuzz` can warn of untested ones. */
 import http from "node:http";
 import type { Server, Socket } from "node:net";
-import type { ServerUse, Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox, ServerUse } from "../../../lib/own_code/sandbox.ts";
 import { wrap } from "../routing.ts";
 
 const SERVER_ERROR = 500;
@@ -10,10 +10,10 @@ const SERVER_ERROR = 500;
 const recorders = new WeakMap<Socket, () => void>();
 
 /** Records what the server at `place` has done. The record covers all starts of its process. */
-export function noteServer(run: Surroundings, place: string, use: ServerUse): void {
-  if (run.processName === undefined) return;
-  const { servers } = run.main;
-  const name = `process ${run.processName} at ${place}`;
+export function noteServer(sandbox: Sandbox, place: string, use: ServerUse): void {
+  if (sandbox.processName === undefined) return;
+  const { servers } = sandbox.main;
+  const name = `process ${sandbox.processName} at ${place}`;
   servers.set(name, (servers.get(name) ?? new Set<ServerUse>()).add(use));
 }
 
@@ -21,11 +21,13 @@ export function noteServer(run: Surroundings, place: string, use: ServerUse): vo
  * Records that a server has accepted a connection. Only for plain HTTP can a good answer be told
  * from a bad one, so any other server counts as having served as soon as a client connects.
  */
-export function noteClient(run: Surroundings, place: string, server: Server, socket: Socket): void {
+export function noteClient(sandbox: Sandbox, place: string, server: Server, socket: Socket): void {
   const isPlain = server instanceof http.Server &&
     server.listenerCount("upgrade") + server.listenerCount("connect") === 0;
-  noteServer(run, place, isPlain ? "asked" : "served");
-  recorders.set(socket, () => run.hasEnded || noteServer(run, place, "served"));
+  noteServer(sandbox, place, isPlain ? "asked" : "served");
+  recorders.set(socket, () => {
+    if (!sandbox.hasEnded) noteServer(sandbox, place, "served");
+  });
 }
 
 /**

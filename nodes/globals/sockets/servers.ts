@@ -3,8 +3,8 @@ import http from "node:http";
 import net from "node:net";
 import { nextTick, versions } from "node:process";
 import tls from "node:tls";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
-import { liveRun, type Real, wrap } from "../routing.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
+import { liveSandbox, type Real, wrap } from "../routing.ts";
 import {
   type Address,
   infoOf,
@@ -17,7 +17,7 @@ import {
 import { type InnerSocket, type MemoryHandle, systemError } from "./memory_handle.ts";
 import { warnOfOptions } from "./options.ts";
 import { isDead, noteRealServer } from "./real_servers.ts";
-import { callingRun } from "../real_work/races.ts";
+import { callingSandbox } from "../real_work/races.ts";
 import { limitRequests, stopRealTimeouts } from "./request_timeouts.ts";
 import { noteClient, noteServer } from "./server_use.ts";
 
@@ -40,7 +40,7 @@ interface Ports {
    * The names of the processes, in the order in which they first asked for a free port. Undefined
    * is the user's function.
    */
-  readonly askers: (string | undefined)[];
+  readonly requesters: (string | undefined)[];
 }
 
 /**
@@ -55,8 +55,8 @@ const IS_DENO = "Deno" in globalThis;
  */
 const IS_ZERO_A_LIMIT = !IS_DENO && parseInt(versions.node) > 20;
 
-const portsByRun = new WeakMap<Surroundings, Ports>();
-const portsTaken = new WeakMap<Surroundings, number>();
+const portsByRun = new WeakMap<Sandbox, Ports>();
+const portsTaken = new WeakMap<Sandbox, number>();
 /**
  * The most recent servers that the user's function left open when its run ended, by address. A test
  * may start a server once and use it in all seeds.
@@ -74,7 +74,7 @@ class Listener {
   readonly #server: InnerServer;
   readonly #key: string;
   /** The sandbox in which the server listens. Null while it accepts no connections. */
-  #owner: Surroundings | null = null;
+  #owner: Sandbox | null = null;
   #disown: (() => void) | undefined;
 
   /** `hasFreePort` is true if the run chose the port, so no other server will ask for that port. */
@@ -82,15 +82,20 @@ class Listener {
     this.#server = server;
     this.#key = keyOf(address);
     server._handle = this;
-    if (address.path) server._pipeName = address.path;
-    else this.getsockname = (into) => void Object.assign(into, infoOf(address));
+    if (address.path) {
+      server._pipeName = address.path;
+    } else {
+      this.getsockname = (into) => {
+        Object.assign(into, infoOf(address));
+      };
+    }
   }
 
   get isOpen(): boolean {
     return this.#owner !== null;
   }
 
-  openIn(owner: Surroundings): void {
+  openIn(owner: Sandbox): void {
     this.#owner = owner;
     this.isInherited = leftOpen.delete(this.#key);
     portsOf(owner).listeners.set(this.#key, this);
@@ -99,7 +104,8 @@ class Listener {
       this.#owner = null;
       if (owner.processName !== undefined) return this.discard();
       leftOpen.get(this.#key)?.discard();
-      const [oldest] = leftOpen.set(this.#key, this).values();
+      leftOpen.set(this.#key, this);
+      const [oldest] = leftOpen.values();
       if (leftOpen.size > LEFT_OPEN_MAX) oldest?.discard();
     });
   }
@@ -107,8 +113,9 @@ class Listener {
   /** Connects a client's in-memory socket to this server. Returns false if it is refused. */
   accept(client: MemoryHandle): boolean {
     if (this.#owner === null) return false;
-    const [owner, server] = [this.#owner, this.#server];
-    noteClient(owner, this.#key, server, accept(server, owner, client));
+    const owner = this.#owner;
+    const socket = accept(this.#server, owner, client);
+    noteClient(owner, this.#key, this.#server, socket);
     return this.isOpen;
   }
 
@@ -142,15 +149,15 @@ class Listener {
   unref(): void {}
 }
 
-function portsOf({ main }: Surroundings): Ports {
-  const ports = portsByRun.get(main) ?? { listeners: new Map(), askers: [] };
+function portsOf({ main }: Sandbox): Ports {
+  const ports = portsByRun.get(main) ?? { listeners: new Map(), requesters: [] };
   portsByRun.set(main, ports);
   return ports;
 }
 
 /** Returns the listener that has the address in this run, even if it has closed since. */
-export function listenerAt(run: Surroundings, address: Address): Listener | undefined {
-  return portsOf(run).listeners.get(keyOf(address));
+export function listenerAt(sandbox: Sandbox, address: Address): Listener | undefined {
+  return portsOf(sandbox).listeners.get(keyOf(address));
 }
 
 export function leftOpenAt(address: Address): Listener | undefined {
@@ -158,13 +165,16 @@ export function leftOpenAt(address: Address): Listener | undefined {
 }
 
 /** Creates the server's end of a client's connection, gives it to the server, and returns it. */
-export function accept(given: net.Server, owner: Surroundings, client: MemoryHandle): net.Socket {
+export function accept(given: net.Server, owner: Sandbox, client: MemoryHandle): net.Socket {
   const server = given as InnerServer;
   const { allowHalfOpen, highWaterMark } = server;
   const options = { allowHalfOpen, highWaterMark };
   const socket = new net.Socket(options) as InnerSocket;
   client.pairWith(socket, owner).notify(() => {
-    if (!admits(server, socket)) return void socket.destroy();
+    if (!admits(server, socket)) {
+      socket.destroy();
+      return;
+    }
     if (server.pauseOnConnect) socket.pause();
     server._connections++;
     server.emit("connection", Object.assign(socket, { server, _server: server }));
@@ -188,14 +198,14 @@ function admits(server: InnerServer, socket: net.Socket): boolean {
 /**
  * Returns a free port. A process gets the same ports after each restart, so clients find it again.
  */
-function freePort(run: Surroundings): number {
-  const { listeners, askers } = portsOf(run);
+function freePort(sandbox: Sandbox): number {
+  const { listeners, requesters } = portsOf(sandbox);
   const { first, count, apart } = FREE_PORTS;
-  if (!askers.includes(run.processName)) askers.push(run.processName);
+  if (!requesters.includes(sandbox.processName)) requesters.push(sandbox.processName);
   for (let tries = 0; tries < count; tries++) {
-    const taken = portsTaken.get(run) ?? 0;
-    portsTaken.set(run, taken + 1);
-    const port = first + (askers.indexOf(run.processName) * apart + taken) % count;
+    const taken = portsTaken.get(sandbox) ?? 0;
+    portsTaken.set(sandbox, taken + 1);
+    const port = first + (requesters.indexOf(sandbox.processName) * apart + taken) % count;
     if (!listeners.get(keyOf({ port }))?.isOpen && !leftOpen.has(keyOf({ port }))) return port;
   }
   throw new RangeError(`A run has only ${count} free ports for its servers`);
@@ -211,20 +221,20 @@ function canBeSimulated(server: InnerServer, address: Address): boolean {
 }
 
 /** Makes the server listen in memory. Returns an error if the address is in use, otherwise null. */
-export function listenInMemory(run: Surroundings, given: net.Server, asked: Address): Error | null {
+export function listenInMemory(sandbox: Sandbox, given: net.Server, asked: Address): Error | null {
   const server = given as InnerServer;
   leftOpenAt(asked)?.discard();
   const address = asked.path && !asked.port
     ? asked
-    : { host: asked.host || "::", port: Number(asked.port) || freePort(run) };
-  const other = listenerAt(run, address);
+    : { host: asked.host || "::", port: Number(asked.port) || freePort(sandbox) };
+  const other = listenerAt(sandbox, address);
   if (other?.isInherited) other.discard();
   if (other?.isOpen) {
     const why = `${textOf(address)}: all processes of a run share its ports`;
     return systemError("listen", "EADDRINUSE", why);
   }
   const listener = new Listener(server, address, !asked.path && !Number(asked.port));
-  listener.openIn(run);
+  listener.openIn(sandbox);
   nextTick(() => {
     if (listener.isOpen) server.emit("listening");
     stopRealTimeouts(server, () => server._handle instanceof Listener);
@@ -235,22 +245,22 @@ export function listenInMemory(run: Surroundings, given: net.Server, asked: Addr
 const LISTEN: ProxyHandler<Real> = {
   apply(real, server: InnerServer, args) {
     const [asked, callback] = readArguments(args);
-    const run = callingRun();
-    if (isDead(run)) return server;
+    const sandbox = callingSandbox();
+    if (isDead(sandbox)) return server;
     if (server._handle instanceof Listener && !server._handle.isOpen) {
       server._handle.close();
       server._handle = null;
     }
-    if (run === undefined || !canBeSimulated(server, asked)) {
+    if (sandbox === undefined || !canBeSimulated(server, asked)) {
       leftOpenAt(asked)?.discard();
-      noteRealServer(server, run);
+      noteRealServer(server, sandbox);
       return Reflect.apply(real, server, args);
     }
-    warnOfOptions(run, "listen", asked);
+    warnOfOptions(sandbox, "listen", asked);
     if (callback !== null) server.once("listening", callback);
     if (asked.signal?.aborted) nextTick(() => server.close());
     else asked.signal?.addEventListener("abort", () => server.close());
-    const inUse = listenInMemory(run, server, asked);
+    const inUse = listenInMemory(sandbox, server, asked);
     if (inUse !== null) nextTick(() => server.emit("error", inUse));
     return server;
   },
@@ -262,7 +272,7 @@ const LISTEN: ProxyHandler<Real> = {
  */
 const CLOSE_IF_DRAINED: ProxyHandler<Real> = {
   apply(real, server: InnerServer, args) {
-    if (liveRun() === undefined) Reflect.apply(real, server, args);
+    if (liveSandbox() === undefined) Reflect.apply(real, server, args);
     else if (!server._handle && server._connections === 0) nextTick(() => server.emit("close"));
   },
 };

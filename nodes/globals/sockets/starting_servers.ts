@@ -3,7 +3,7 @@
  * process that is still starting. The connection must not go to the machine's real port in the
  * meantime, because the user's real server may be listening there.
  */
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { type Address, isLoopback, keyOf } from "./addresses.ts";
 import { isRealPort } from "./real_sockets.ts";
 import { leftOpenAt, listenerAt } from "./servers.ts";
@@ -13,18 +13,19 @@ import { leftOpenAt, listenerAt } from "./servers.ts";
  * `http.Agent` reports a timeout, since that error would not name the cause.
  */
 const WAIT_MS = 4_000;
-const LOOK_MS_MAX = 100;
+const POLL_MS_MAX = 100;
 
 /**
  * For each run, the pairs of process and address for which no connection waits. Mostly the process
  * has connected to that address itself, so it will not be the one to listen there.
  */
-const callers = new WeakMap<Surroundings, Set<string>>();
+const notExpected = new WeakMap<Sandbox, Set<string>>();
 
-export function mayBeInRun(run: Surroundings, address: Address): boolean {
-  if (listenerAt(run, address) !== undefined) return true;
-  return !run.isOver &&
-    (leftOpenAt(address) !== undefined || (isLoopback(address.host) && run.main.starting.size > 0));
+export function mayBeInRun(sandbox: Sandbox, address: Address): boolean {
+  if (listenerAt(sandbox, address) !== undefined) return true;
+  return !sandbox.isOver &&
+    (leftOpenAt(address) !== undefined ||
+      (isLoopback(address.host) && sandbox.main.starting.size > 0));
 }
 
 /**
@@ -32,20 +33,22 @@ export function mayBeInRun(run: Surroundings, address: Address): boolean {
  * names the processes that were still starting when the wait was given up.
  */
 export function untilKnown(
-  run: Surroundings,
+  sandbox: Sandbox,
   address: Address,
   found: (late: readonly string[]) => void,
 ): void {
-  const { main } = run;
-  const asked = callers.get(main) ?? new Set();
-  callers.set(main, asked.add(`${run.processName} ${keyOf(address)}`));
+  const { main } = sandbox;
+  const asked = notExpected.get(main) ?? new Set();
+  notExpected.set(main, asked);
+  asked.add(`${sandbox.processName} ${keyOf(address)}`);
   const isTaken = leftOpenAt(address) !== undefined || isRealPort(address);
-  const look = (waitedMs: number): void => {
-    if (listenerAt(run, address) !== undefined) return found([]);
+  const poll = (waitedMs: number): void => {
+    if (listenerAt(sandbox, address) !== undefined) return found([]);
     const late = [...main.starting].filter((name) => !asked.has(`${name} ${keyOf(address)}`));
     if (late.length > 0 && waitedMs < WAIT_MS && !leftOpenAt(address)?.hasFreePort) {
-      const pauseMs = Math.min(waitedMs + 1, LOOK_MS_MAX);
-      return void main.after(pauseMs, () => look(waitedMs + pauseMs));
+      const pauseMs = Math.min(waitedMs + 1, POLL_MS_MAX);
+      main.after(pauseMs, () => poll(waitedMs + pauseMs));
+      return;
     }
     // The address has a server after all, so never wait for these processes here again. Their
     // `start` may be an endless loop, which would delay every connection.
@@ -53,5 +56,5 @@ export function untilKnown(
     leftOpenAt(address)?.openIn(main);
     found(isTaken ? [] : late);
   };
-  look(0);
+  poll(0);
 }

@@ -6,10 +6,10 @@
  * and the end of a run. Its diagnostics channels reveal whose request a connection carries.
  */
 import { subscribe } from "node:diagnostics_channel";
-import type { Surroundings } from "../../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { holdForCompilers } from "../real_work/computations.ts";
 import { type Real, scopeIn, wrap } from "../routing.ts";
-import { runs } from "../runs.ts";
+import { sandboxContext } from "../sandbox_context.ts";
 import { handleOf, type InnerSocket, type MemoryHandle, systemError } from "./memory_handle.ts";
 
 interface Message {
@@ -21,11 +21,11 @@ const TICK = { name: "onTick", ms: 499 };
 /** The methods by which undici fails a request. The second name is used from version 8 on. */
 const ERROR_HANDLERS = ["onError", "onResponseError"];
 
-const owners = new WeakMap<object, Surroundings>();
+const owners = new WeakMap<object, Sandbox>();
 /** The shared timer of each loaded copy of undici. Node.js bundles a copy of its own. */
 const tickers = new Set<Ticker>();
 /** The main sandbox whose virtual time drives undici's timers. If undefined, real time does. */
-let driver: Surroundings | undefined;
+let driver: Sandbox | undefined;
 let isConnecting = false;
 
 /** Replaces the handle of undici's shared timer. undici calls `refresh` while it has timeouts. */
@@ -39,7 +39,7 @@ class Ticker {
 
   refresh(): void {
     clearTimeout(this.#timer);
-    this.#timer = runs.run(driver, () => setTimeout(() => this.tick(), TICK.ms));
+    this.#timer = sandboxContext.run(driver, () => setTimeout(() => this.tick(), TICK.ms));
     Object(this.#timer).unref?.();
   }
 
@@ -49,12 +49,12 @@ class Ticker {
 /**
  * Returns a `Ticker` if these `setTimeout` arguments start undici's shared timer, else undefined.
  */
-export function undiciTimer([act, ms]: unknown[]): object | undefined {
-  const isTick = ms === TICK.ms && typeof act === "function" && act.name === TICK.name;
-  return isTick ? new Ticker(act as () => void) : undefined;
+export function undiciTimer([callback, ms]: unknown[]): object | undefined {
+  const isTick = ms === TICK.ms && typeof callback === "function" && callback.name === TICK.name;
+  return isTick ? new Ticker(callback as () => void) : undefined;
 }
 
-function drive(main: Surroundings): void {
+function drive(main: Sandbox): void {
   if (driver !== undefined || main.hasEnded) return;
   driver = main;
   holdForCompilers(main);
@@ -83,7 +83,7 @@ export function noteConnection(handle: MemoryHandle): void {
   isConnecting = false;
   pooled(handle);
   // undici is replacing a dead process's connection, perhaps for the request of a live process.
-  if (handle.owner.hasEnded) handle.belongTo(handle.owner.main);
+  if (handle.owner.hasEnded) handle.setOwner(handle.owner.main);
 }
 
 /**
@@ -91,7 +91,7 @@ export function noteConnection(handle: MemoryHandle): void {
  * sandbox. The shared pool and timer would otherwise call into a process that is paused or dead.
  */
 function onRequest({ request }: Message): void {
-  const owner = runs.getStore();
+  const owner = sandboxContext.getStore();
   if (owner === undefined || owner.isOver) return;
   owners.set(request, owner);
   const scope = scopeIn(owner);
@@ -110,10 +110,11 @@ function onRequest({ request }: Message): void {
 }
 
 function onSend({ request, socket }: Message): void {
-  const [owner, handle] = [owners.get(request), handleOf(socket)];
+  const owner = owners.get(request);
+  const handle = handleOf(socket);
   if (owner === undefined || handle === undefined) return;
   pooled(handle);
-  if (owner.main === handle.owner.main && owner.main === driver) return handle.belongTo(owner);
+  if (owner.main === handle.owner.main && owner.main === driver) return handle.setOwner(owner);
   owner.fail(
     new Error("Two runs use undici at once, which has one pool and one timer: run them in turn"),
   );

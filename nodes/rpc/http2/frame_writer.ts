@@ -48,7 +48,8 @@ export class FrameWriter {
 
   /** Queues a frame other than DATA. Throws {@link Http2Error} if too many are queued. */
   send(frame: Frame): void {
-    if (this.control.push(frame) > CONTROL_FRAMES_MAX) {
+    this.control.push(frame);
+    if (this.control.length > CONTROL_FRAMES_MAX) {
       throw new Http2Error("the peer does not read what it asks for");
     }
     this.flush();

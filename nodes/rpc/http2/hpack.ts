@@ -59,12 +59,14 @@ export function decodeHeaders(block: Uint8Array): HeaderMap {
       reader.integer(5);
       continue;
     }
-    const index = reader.integer(isIndexed ? 7 : first >= 0x40 ? 6 : 4);
+    const literalPrefixBits = first >= 0x40 ? 6 : 4;
+    const index = reader.integer(isIndexed ? 7 : literalPrefixBits);
     if (index > STATIC_ENTRIES || (isIndexed && index === 0)) {
       throw new Http2Error(`a header refers to entry ${index}, which no table has`);
     }
     const status = STATUSES[index - FIRST_STATUS];
-    const name = index === 0 ? reader.text() : status === undefined ? null : ":status";
+    const indexedName = status === undefined ? null : ":status";
+    const name = index === 0 ? reader.text() : indexedName;
     const value = isIndexed ? status : reader.text();
     if (name !== null && value !== undefined) headers.set(name, value);
   }

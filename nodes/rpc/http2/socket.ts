@@ -71,7 +71,8 @@ async function openFirst(
 ): Promise<Socket> {
   signal.throwIfAborted();
   if (rest.length === 0) return await open(first, signal);
-  const [one, others] = [new AbortController(), new AbortController()];
+  const one = new AbortController();
+  const others = new AbortController();
   closeOn(signal, () => [one, others].forEach((each) => each.abort()));
   const opening = open(first, one.signal);
   const later = new Promise((resolve) => {
@@ -99,7 +100,9 @@ async function openPlain({ hostname, address, port, signal }: Target): Promise<S
   return {
     read: async (onData) => {
       const buffer = new Uint8Array(READ_BYTES);
-      for (let length; (length = await connection.read(buffer)) !== null;) {
+      for (;;) {
+        const length = await connection.read(buffer);
+        if (length === null) return;
         onData(buffer.subarray(0, length));
       }
     },

@@ -51,7 +51,10 @@ export class Steps {
     this.endStep();
     const steps = [...this.tookMs];
     const totalMs = steps.reduce((sum, [, ms]) => sum + ms, 0);
-    if (totalMs < SLOW_MS) return void reported.delete(origin);
+    if (totalMs < SLOW_MS) {
+      reported.delete(origin);
+      return;
+    }
     slowestMs = Math.max(slowestMs, totalMs);
     if (reported.has(origin)) return;
     reported.add(origin);

@@ -3,6 +3,6 @@
  * Holds undefined for code outside any run.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 
-export const runs = new AsyncLocalStorage<Surroundings | undefined>();
+export const sandboxContext = new AsyncLocalStorage<Sandbox | undefined>();

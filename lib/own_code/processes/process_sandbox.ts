@@ -7,9 +7,9 @@
  */
 import type { NodeRequest } from "../../client/http.ts";
 import type { Wait } from "../live_run.ts";
-import { aborted, type Answer, broken, silence } from "../simulated_answers.ts";
+import { aborted, connectionFailed, type SimulatedAnswer, timedOut } from "../simulated_answers.ts";
 import { nodeOf } from "../simulated_host.ts";
-import { type Host, type Passage, Surroundings } from "../surroundings.ts";
+import { type Host, type ProcessMessage, Sandbox } from "../sandbox.ts";
 import type { FaultSchedule } from "./fault_schedule.ts";
 
 interface Owner {
@@ -18,13 +18,13 @@ interface Owner {
   /**
    * Reports a message. A fault that is scheduled for `atUs` in this call begins before it passes.
    */
-  onMessage(passage: Passage, atUs: number): void;
+  onMessage(message: ProcessMessage, atUs: number): void;
   onExit(code: number): void;
 }
 
 const REFUSAL_MS = 1;
 
-export class ProcessSurroundings extends Surroundings {
+export class ProcessSandbox extends Sandbox {
   override readonly processName: string;
   /** The callbacks that became due while the process was paused, oldest first. */
   readonly backlog: (() => void)[] = [];
@@ -33,8 +33,8 @@ export class ProcessSurroundings extends Surroundings {
    */
   private readonly lost = new Set<() => void>();
 
-  constructor(main: Surroundings, private readonly owner: Owner, start: number) {
-    super(main.live, main.exchanged, main, `start ${start} of ${owner.name}`);
+  constructor(main: Sandbox, private readonly owner: Owner, start: number) {
+    super(main.live, main.shared, main, `start ${start} of ${owner.name}`);
     this.processName = owner.name;
   }
 
@@ -42,37 +42,40 @@ export class ProcessSurroundings extends Surroundings {
     return this.owner.faults.clockOffsetMs;
   }
 
-  override deliver(act: () => void): void {
+  override deliver(callback: () => void): void {
     // A due fault may end this sandbox. No fault may begin once it has ended, while the process's
     // exit listeners run.
     if (!this.hasEnded) this.owner.faults.beginDue();
     if (this.hasEnded) return;
-    if (this.owner.faults.isPaused || this.backlog.length > 0) this.backlog.push(act);
-    else act();
+    if (this.owner.faults.isPaused || this.backlog.length > 0) this.backlog.push(callback);
+    else callback();
   }
 
-  override pass(passage: Passage, act: () => void): void {
+  override deliverMessage(message: ProcessMessage, callback: () => void): void {
     if (this.hasEnded) return;
     // An outgoing message counts as sent in the next microsecond. This separates two faults: one
     // before an answer arrives, and one after the process has handled that answer but before its
     // next request leaves.
-    const atUs = this.live.world.now + (passage.isLeaving ? 1 : 0);
-    if (!this.owner.faults.isPaused) this.owner.onMessage(passage, atUs);
+    const atUs = this.live.world.now + (message.isOutgoing ? 1 : 0);
+    if (!this.owner.faults.isPaused) this.owner.onMessage(message, atUs);
     this.owner.faults.beginDue(atUs);
-    this.deliver(act);
+    this.deliver(callback);
   }
 
   /** Starts a timer that does not keep the run alive, because a service never stops its timers. */
-  override after(ms: number, act: () => void, isLimit = false): Wait {
+  override after(ms: number, callback: () => void, isDeadline = false): Wait {
     let isCancelled = false;
-    const due = (): void => this.deliver(() => isCancelled || act());
-    const timer = this.hasEnded ? undefined : super.after(ms, due, isLimit);
-    timer?.keep(false);
+    const due = (): void =>
+      this.deliver(() => {
+        if (!isCancelled) callback();
+      });
+    const timer = this.hasEnded ? undefined : super.after(ms, due, isDeadline);
+    timer?.keepAlive(false);
     const cancel = (): void => {
       isCancelled = true;
       timer?.cancel();
     };
-    return { cancel, keep: () => {} };
+    return { cancel, keepAlive: () => {} };
   }
 
   override fail(error: unknown): boolean {
@@ -103,13 +106,13 @@ export class ProcessSurroundings extends Surroundings {
       nowMs: () => host.nowMs(),
       newWriterId: () => host.newWriterId(),
       warn: (kind, text) => host.warn(kind, text),
-      after: (ms, act, isLimit) => this.after(ms, act, isLimit).cancel,
+      after: (ms, callback, isDeadline) => this.after(ms, callback, isDeadline).cancel,
       send: (request) => this.sendThrough(host, request),
     };
   }
 
   onFaultsChanged(): void {
-    for (const look of this.lost) look();
+    for (const check of this.lost) check();
     this.catchUp();
   }
 
@@ -123,19 +126,27 @@ export class ProcessSurroundings extends Surroundings {
     });
   }
 
-  private sendThrough(host: Host, request: NodeRequest): Promise<Answer> {
-    const { live, exchanged, owner: { faults, name } } = this;
+  private sendThrough(host: Host, request: NodeRequest): Promise<SimulatedAnswer> {
+    const { live, shared, owner: { faults, name } } = this;
     const node = nodeOf(live, request.url);
     // The address is not that of a node, so `host.send` rejects it with an explanation.
     if (node === undefined) return host.send(request);
     const isWrite = request.method !== "GET";
-    const pass = (isLeaving: boolean, act: () => void): void =>
-      request.isBackground ? this.deliver(act) : this.pass({ isLeaving, isWrite }, act);
+    const pass = (isOutgoing: boolean, callback: () => void): void =>
+      request.isBackground
+        ? this.deliver(callback)
+        : this.deliverMessage({ isOutgoing, isWrite }, callback);
     const sentAtMs = host.nowMs();
     let isCut = false;
-    const getsThrough = (): boolean => !(isCut ||= faults.cutFrom(node) !== undefined);
+    // Once a partition has hit this request, its connection stays broken even if the partition ends.
+    const getsThrough = (): boolean => {
+      isCut ||= faults.cutFrom(node) !== undefined;
+      return !isCut;
+    };
     const onLines = (piece: Uint8Array): void =>
-      pass(false, () => getsThrough() && request.onLines?.(piece));
+      pass(false, () => {
+        if (getsThrough()) request.onLines?.(piece);
+      });
     return new Promise((resolve, reject) => {
       const lose = (isSent: boolean): void =>
         this.lose(request, node, isSent, host.nowMs() - sentAtMs, resolve);
@@ -148,7 +159,7 @@ export class ProcessSurroundings extends Surroundings {
             pass(false, () => "error" in answer || getsThrough() ? resolve(answer) : lose(true)),
           reject,
         );
-        for (let id = firstId; id <= history.size; id++) exchanged.senders.set(id, name);
+        for (let id = firstId; id <= history.size; id++) shared.senders.set(id, name);
       });
     });
   }
@@ -163,26 +174,26 @@ export class ProcessSurroundings extends Surroundings {
     node: string,
     isSent: boolean,
     waitedMs: number,
-    answered: (answer: Answer) => void,
+    answered: (answer: SimulatedAnswer) => void,
   ): void {
     const { faults } = this.owner;
     if ((faults.cutFrom(node)?.how ?? "refuse") === "refuse") {
-      this.after(REFUSAL_MS, () => answered(broken(node, isSent ? "reset" : "refused")));
+      this.after(REFUSAL_MS, () => answered(connectionFailed(node, isSent ? "reset" : "refused")));
       return;
     }
-    const end = (answer: Answer): void => {
+    const end = (answer: SimulatedAnswer): void => {
       timer.cancel();
-      this.lost.delete(look);
-      signal?.removeEventListener("abort", look);
+      this.lost.delete(check);
+      signal?.removeEventListener("abort", check);
       this.deliver(() => answered(answer));
     };
-    const look = (): void => {
+    const check = (): void => {
       if (signal?.aborted) end(aborted(false));
-      else if (faults.cutFrom(node) === undefined) end(broken(node, "reset"));
+      else if (faults.cutFrom(node) === undefined) end(connectionFailed(node, "reset"));
     };
-    const timer = this.after(timeoutMs - waitedMs, () => end(silence(node, timeoutMs)));
-    this.lost.add(look);
-    signal?.addEventListener("abort", look);
-    look();
+    const timer = this.after(timeoutMs - waitedMs, () => end(timedOut(node, timeoutMs)));
+    this.lost.add(check);
+    signal?.addEventListener("abort", check);
+    check();
   }
 }

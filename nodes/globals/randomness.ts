@@ -3,65 +3,67 @@
  * the arguments, and its result is replaced with one from the seed.
  */
 import { Buffer } from "node:buffer";
-import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { nodeCrypto } from "./builtins.ts";
 import { type InRun, routed, wrap } from "./routing.ts";
-import { runs } from "./runs.ts";
+import { sandboxContext } from "./sandbox_context.ts";
 
 type Fillable = ArrayBufferView & { readonly BYTES_PER_ELEMENT?: number } | ArrayBuffer;
 
 /**
  * Fills `target` with seeded bytes, and returns it. `offset` and `size` count elements, not bytes.
  */
-function filled<T extends Fillable>(run: Surroundings, target: T, offset = 0, size?: number): T {
+function filled<T extends Fillable>(sandbox: Sandbox, target: T, offset = 0, size?: number): T {
   const view = ArrayBuffer.isView(target) ? target : new Uint8Array(target as ArrayBuffer);
   const unit = (view as { BYTES_PER_ELEMENT?: number }).BYTES_PER_ELEMENT ?? 1;
   const length = size === undefined ? view.byteLength - offset * unit : size * unit;
   const bytes = new Uint8Array(view.buffer, view.byteOffset + offset * unit, length);
-  for (let at = 0; at < length; at++) bytes[at] = run.bytes.uint32();
+  for (let at = 0; at < length; at++) bytes[at] = sandbox.bytes.uint32();
   return target;
 }
 
-const fresh: InRun = (run, args: unknown[], real) => filled(run, real(...args) as Fillable);
+const randomFilled: InRun = (sandbox, args: unknown[], real) =>
+  filled(sandbox, real(...args) as Fillable);
 
-const integer: InRun = (run, args: number[], real) => {
+const integer: InRun = (sandbox, args: number[], real) => {
   real(...args);
   const [min = 0, max = 0] = args[1] === undefined ? [0, args[0]] : args;
-  return min + Math.floor(run.bytes.float() * (max - min));
+  return min + Math.floor(sandbox.bytes.float() * (max - min));
 };
 
-const uuid: InRun = (run) => {
-  const hex = filled(run, Buffer.alloc(16)).toString("hex");
+const uuid: InRun = (sandbox) => {
+  const hex = filled(sandbox, Buffer.alloc(16)).toString("hex");
   const variant = "89ab"[parseInt(hex.charAt(16), 16) & 3];
   return hex.replace(/(.{8})(.{4}).(.{3}).(.{3})/, `$1-$2-4$3-${variant}$4-`);
 };
 
 /** Adds the callback form to a random function: the callback gets the result in a later turn. */
 function orCallback(draw: InRun): InRun {
-  return (run, args: unknown[], real) => {
+  return (sandbox, args: unknown[], real) => {
     const callback = args.at(-1);
-    if (typeof callback !== "function") return draw(run, args as never, real);
-    const result = draw(run, args.slice(0, -1) as never, real);
-    return void setImmediate(() => callback(null, result));
+    if (typeof callback !== "function") return draw(sandbox, args as never, real);
+    const result = draw(sandbox, args.slice(0, -1) as never, real);
+    setImmediate(() => callback(null, result));
+    return undefined;
   };
 }
 
-export function routeChance(): void {
-  wrap(Math, "random", routed((run) => run.numbers.float()));
+export function routeRandomness(): void {
+  wrap(Math, "random", routed((sandbox) => sandbox.numbers.float()));
   // Under jsdom the global `crypto` is not that of Node.js, so both are wrapped.
   for (const each of [globalThis.crypto, nodeCrypto.webcrypto]) {
-    wrap(each, "getRandomValues", routed(fresh));
+    wrap(each, "getRandomValues", routed(randomFilled));
     wrap(each, "randomUUID", routed(uuid));
   }
   const { randomFillSync } = nodeCrypto;
-  const fill: InRun = (run, args: [Fillable, number?, number?]) => {
-    runs.run(undefined, randomFillSync, ...args as Parameters<typeof randomFillSync>);
-    return filled(run, ...args);
+  const fill: InRun = (sandbox, args: [Fillable, number?, number?]) => {
+    sandboxContext.run(undefined, randomFillSync, ...args as Parameters<typeof randomFillSync>);
+    return filled(sandbox, ...args);
   };
-  wrap(nodeCrypto, "getRandomValues", routed(fresh));
+  wrap(nodeCrypto, "getRandomValues", routed(randomFilled));
   wrap(nodeCrypto, "randomUUID", routed(uuid));
   wrap(nodeCrypto, "randomFillSync", routed(fill));
   wrap(nodeCrypto, "randomFill", routed(orCallback(fill)));
-  wrap(nodeCrypto, "randomBytes", routed(orCallback(fresh)));
+  wrap(nodeCrypto, "randomBytes", routed(orCallback(randomFilled)));
   wrap(nodeCrypto, "randomInt", routed(orCallback(integer)));
 }

@@ -12,8 +12,8 @@ import type { NodeRequest } from "../client/http.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
 import { RealWork } from "./real_work.ts";
-import type { Answer } from "./simulated_answers.ts";
-import { type Exchanged, nodeOf, SimulatedHost } from "./simulated_host.ts";
+import type { SimulatedAnswer } from "./simulated_answers.ts";
+import { nodeOf, type SharedClientState, SimulatedHost } from "./simulated_host.ts";
 
 /**
  * What a server has done: it has listened, got a connection, or answered with a status below 500.
@@ -23,8 +23,8 @@ export type ServerUse = "listened" | "asked" | "served";
 export type Host = Pick<SimulatedHost, Exclude<keyof ClientHost, "mayResend">>;
 
 /** A message that a process is about to send or receive. */
-export interface Passage {
-  readonly isLeaving: boolean;
+export interface ProcessMessage {
+  readonly isOutgoing: boolean;
   /** True if the message may change something, and false if it is known to only read. */
   readonly isWrite: boolean;
 }
@@ -35,9 +35,9 @@ export interface Passage {
  */
 const READINGS_MAX = 5_000_000;
 
-export class Surroundings implements AmbientRun {
+export class Sandbox implements AmbientRun {
   /** The sandbox of the user's function. It holds the state of the whole run, such as `failure`. */
-  readonly main: Surroundings;
+  readonly main: Sandbox;
   readonly processName?: string;
   /** True once this sandbox has ended: its process crashed or exited, or the run is over. */
   hasEnded = false;
@@ -66,7 +66,7 @@ export class Surroundings implements AmbientRun {
    * The virtual time in µs until which even a failed run goes on firing timers. Some libraries
    * reset their state in a timer of 1 ms, and would otherwise leak that state into the next run.
    */
-  tidiedAtUs = -1;
+  resetTimersDueUs = -1;
   private readonly root: SeededRandom;
   private hosts = 0;
   private fetchHost: Host | null = null;
@@ -75,8 +75,8 @@ export class Surroundings implements AmbientRun {
 
   constructor(
     readonly live: LiveRun,
-    readonly exchanged: Exchanged,
-    main?: Surroundings,
+    readonly shared: SharedClientState,
+    main?: Sandbox,
     stream = "globals",
   ) {
     this.main = main ?? this;
@@ -92,8 +92,8 @@ export class Surroundings implements AmbientRun {
   }
 
   /** The sandbox of the calling code, or the main sandbox if that code is not part of this run. */
-  get current(): Surroundings {
-    const found = routerOf<Surroundings>()?.current();
+  get current(): Sandbox {
+    const found = routerOf<Sandbox>()?.current();
     return found?.main === this.main ? found : this.main;
   }
 
@@ -106,25 +106,26 @@ export class Surroundings implements AmbientRun {
   readClockUs(): number {
     const { now } = this.live.world;
     if (this.readings.atUs !== now) this.readings = { atUs: now, count: 0 };
-    if (++this.readings.count <= READINGS_MAX) return now;
+    this.readings.count++;
+    if (this.readings.count <= READINGS_MAX) return now;
     this.readings.count = 0;
     throw new Error(
       "Your code waits for the clock in a loop, but virtual time passes only in an await",
     );
   }
 
-  after(ms: number, act: () => void, isLimit = false): Wait {
-    return this.live.after(ms, act, isLimit);
+  after(ms: number, callback: () => void, isDeadline = false): Wait {
+    return this.live.after(ms, callback, isDeadline);
   }
 
   /** Runs a callback as soon as this sandbox's code can run. The main sandbox always can. */
-  deliver(act: () => void): void {
-    act();
+  deliver(callback: () => void): void {
+    callback();
   }
 
   /** Like `deliver`, for sending or receiving a message. `fuzz` may draw a fault at that point. */
-  pass(_passage: Passage, act: () => void): void {
-    act();
+  deliverMessage(_message: ProcessMessage, callback: () => void): void {
+    callback();
   }
 
   /** Calls `cleanUp` when this sandbox ends. Returns a function that cancels the registration. */
@@ -180,11 +181,12 @@ export class Surroundings implements AmbientRun {
   }
 
   newClientHost(): Host {
-    return new SimulatedHost(this.live, this.exchanged, this.root.child(`host ${this.hosts++}`));
+    return new SimulatedHost(this.live, this.shared, this.root.child(`host ${this.hosts++}`));
   }
 
   /** Sends a request that came from `fetch` or a socket. All of a sandbox's count as one client. */
-  send(request: NodeRequest): Promise<Answer> {
-    return (this.fetchHost ??= this.newClientHost()).send(request);
+  send(request: NodeRequest): Promise<SimulatedAnswer> {
+    this.fetchHost ??= this.newClientHost();
+    return this.fetchHost.send(request);
   }
 }
