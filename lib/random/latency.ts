@@ -42,7 +42,7 @@ export const MESSAGE_LEGS: readonly MessageLeg[] = [...LEGS, "other"];
 
 /** The latency distributions of a cluster's messages, one for each leg. */
 export interface Legs {
-  /** These latencies as text, in the canonical form that {@link parseLegs} accepts. */
+  /** The latencies of all legs as text, in the canonical form that {@link parseLegs} accepts. */
   readonly spec: string;
   readonly W: Distribution;
   readonly A: Distribution;

@@ -12,7 +12,7 @@ import { switchOffStranded } from "./world/membership_orders.ts";
 import type { World } from "./world/world.ts";
 
 export class LivenessRounds {
-  /** The number of rounds so far. */
+  /** The number of liveness rounds that have begun so far. */
   count = 0;
   /**
    * The time at which the owners of every key were found equal, in virtual µs; null while they are

@@ -118,8 +118,8 @@ function unknownLives(replicas: readonly Replica[]): string[] {
 }
 
 /**
- * True if a peer that remembers `remembered` knows the life. Without gossip, peers need not learn
- * of a node's first start.
+ * True if the life that a peer remembers for a node is that node's current `life`. Without gossip,
+ * a peer that remembers nothing passes too, because it need not learn of a first start.
  */
 function knows(remembered: Life | null, life: Life, { gossipIntervalMs }: ClusterConfig): boolean {
   if (remembered === null) return gossipIntervalMs === 0;

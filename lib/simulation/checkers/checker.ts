@@ -123,7 +123,16 @@ export interface Violation {
 export interface Finding extends Omit<Violation, "checker"> {
   /**
    * The rule that broke, if the checker has several that the budget must tell apart. Defaults to
-   * the checker's name.
+   * the checker's name. The rules that are not named after a checker break as follows:
+   *
+   * - `reaped`: a replaced or deleted value is back, or its tombstone was reaped too early.
+   * - `restored`: a read counted a rolled-back owner that had not got its data back.
+   * - `lost-range`: a request or a verdict ignored that a range was lost.
+   * - `unfilled`: a verdict counted an owner whose disk was not complete.
+   * - `miscounted`: a "safe to stop" may have counted an owner that is gone.
+   * - `doubt`: a doubt was missing, ended early or was ignored, or "Healthy" came too soon.
+   * - `false-doubt`: a doubt arose without a cause.
+   * - `vacancy`: a write had too few distinct copies while its range had fewer than N owners.
    */
   readonly rule?:
     | "quorum-reads"

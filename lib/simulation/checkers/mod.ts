@@ -77,7 +77,7 @@ export interface CheckResult {
   readonly about: string;
   /** True if findings count as violations in this scenario. Otherwise they are only reported. */
   readonly asserted: boolean;
-  /** The number of examined items. */
+  /** The number of items, such as reads or keys, that the checker has examined. */
   readonly examined: number;
   /** The number of findings that nothing excuses. {@link violations} has the first few. */
   readonly found: number;

@@ -101,7 +101,7 @@ export class SimulatedDisk {
     return this.condition.full || this.condition.isAtKeyLimit;
   }
 
-  /** The number of records, readable or not. */
+  /** The number of records on the disk, including unreadable ones. */
   get size(): number {
     return this.records.size;
   }
