@@ -120,7 +120,8 @@ export function isRare(
   if (showing === 0) return faultsRecur && periods.length < CALM_PERIODS_MIN;
   // An outage usually touches two periods, so recurring faults need twice as many. Without such
   // faults the effect is a long queue, which is not rare if half of the periods have it.
-  return showing < (faultsRecur ? 2 * BEYOND_MIN : Math.min(BEYOND_MIN, periods.length / 2));
+  const needed = faultsRecur ? 2 * BEYOND_MIN : Math.min(BEYOND_MIN, periods.length / 2);
+  return showing < needed;
 }
 
 /**
@@ -132,7 +133,8 @@ export function outageShare(
   { reach, periods }: Evidence,
   shows: (period: Period) => boolean,
 ): number {
-  return periods.filter(shows).length < periods.length / 2 ? reach / periods.length : 0;
+  const isInMinority = periods.filter(shows).length < periods.length / 2;
+  return isInMinority ? reach / periods.length : 0;
 }
 
 /**
@@ -204,7 +206,8 @@ function meanSquareOf(shape: Shape): number {
     const terms = shape.terms.filter(({ weight }) => weight > 0);
     return sumOf(terms.map((term) => term.weight * meanSquareOf(term.shape)));
   }
-  const [pause, random] = [distributionOf(shape), SeededRandom.from("pauses")];
+  const pause = distributionOf(shape);
+  const random = SeededRandom.from("pauses");
   const pausesMs = Array.from({ length: PAUSES_DRAWN }, () => pause.sample(random));
   // The mean of samples from a very heavy tail falls short of the true mean, so the samples are
   // scaled up to match it.

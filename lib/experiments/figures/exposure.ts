@@ -6,6 +6,7 @@
 import { type Fault, isMembershipFault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs, withOccurrences } from "../../faults/recurrence.ts";
+import type { Operation } from "../../simulation/workload/history.ts";
 import { listed } from "../../text/format.ts";
 import { type Engine, rounded, type Row } from "../experiment.ts";
 import type { MeasuredRun, Span } from "./measured_run.ts";
@@ -64,14 +65,7 @@ function exposureTo(faults: readonly Fault[], run: MeasuredRun): Exposure {
   const untilUs = Number.isFinite(run.idleFromUs) ? run.idleFromUs : run.outcome.healedAtUs;
   const ofFaults = spansOf(faults, run, untilUs);
   const spans = united(ofFaults.filter((span) => span !== null));
-  const requests = spans.length === 0 ? [] : run.operations;
-  let next = 0;
-  const during = requests.toSorted((a, b) => a.startedAt - b.startedAt).filter(
-    ({ startedAt, endedAt }) => {
-      while ((spans[next]?.toUs ?? Infinity) <= startedAt) next++;
-      return (spans[next]?.fromUs ?? Infinity) <= Math.min(endedAt, untilUs);
-    },
-  );
+  const during = requestsDuring(spans, run.operations, untilUs);
   return {
     requests: run.operations.length,
     during: during.length,
@@ -86,6 +80,21 @@ function exposureTo(faults: readonly Fault[], run: MeasuredRun): Exposure {
       `the ${recurs(fault) ? "recurring " : ""}fault “${fault.kind}”`
     ),
   };
+}
+
+/** Returns the requests that overlap one of the spans, which must be sorted and disjoint. */
+function requestsDuring(
+  spans: readonly Span[],
+  requests: readonly Operation[],
+  untilUs: number,
+): Operation[] {
+  if (spans.length === 0) return [];
+  const byStart = requests.toSorted((a, b) => a.startedAt - b.startedAt);
+  let nextSpan = 0;
+  return byStart.filter(({ startedAt, endedAt }) => {
+    while ((spans[nextSpan]?.toUs ?? Infinity) <= startedAt) nextSpan++;
+    return (spans[nextSpan]?.fromUs ?? Infinity) <= Math.min(endedAt, untilUs);
+  });
 }
 
 /**
@@ -132,15 +141,17 @@ function united(spans: readonly Span[]): Span[] {
  * so a fault that delays requests also reduces the number of requests that experience it.
  */
 export function omissionWarnings(run: MeasuredRun): string[] {
-  const { scenario, scenario: { workload }, healedAtUs } = run.outcome;
+  const { scenario, healedAtUs } = run.outcome;
+  const { workload } = scenario;
   if (workload.kind !== "mix" || workload.openLoop) return [];
   const { faults } = withOccurrences(scenario, healedAtUs / US_PER_MS);
   const { requests, during, waitedUs, loadUs, faultyUs } = exposureTo(faults, run);
   // Clients may wait for a timeout long after the fault has ended, so the disturbed time is at
   // least the mean time that a client spent waiting.
   const calmUs = loadUs - Math.max(faultyUs, waitedUs / workload.clients);
-  const due = (requests - during) * faultyUs / calmUs;
-  if (!(due >= DUE_MIN && during < due / 2)) return [];
+  const expected = (requests - during) * faultyUs / calmUs;
+  const areMostMissing = expected >= DUE_MIN && during < expected / 2;
+  if (!areMostMissing) return [];
   return [
     `too few requests met the faults for their failures and delays to count in full, as a client sends nothing while it waits: ${GIVE_A_RATE}`,
   ];
@@ -163,7 +174,7 @@ export function exposureRow(runs: readonly Exposure[]): Row | null {
   };
 }
 
-function endsOf(rows: readonly Row[], column: string): [least: number, most: number] {
+function endsOf(rows: readonly Row[], column: string): [min: number, max: number] {
   const values = rows.map((row) => Number(row[column]));
   return [Math.min(...values), Math.max(...values)];
 }
@@ -174,8 +185,9 @@ function endsOf(rows: readonly Row[], column: string): [least: number, most: num
  */
 export function exposureSentence(points: number, rows: readonly Row[] = []): string | null {
   if (rows.length === 0) return null;
-  const [during, served] = ["during", "servedDuring"]
-    .map((column) => [...new Set(endsOf(rows, column))].join(" to "));
+  const rangeText = (column: string): string => [...new Set(endsOf(rows, column))].join(" to ");
+  const during = rangeText("during");
+  const served = rangeText("servedDuring");
   const leftOut = new Set(rows.flatMap((row) => row.leftOut ? `${row.leftOut}`.split("; ") : []));
   const others = leftOut.size > 0 ? ` That share leaves out ${listed([...leftOut])}.` : "";
   const where = rows.length < points ? `at ${rows.length} of ${points} points, ` : "";
@@ -189,8 +201,8 @@ export function exposureSentence(points: number, rows: readonly Row[] = []): str
  */
 export function exposureWarnings(rows: readonly Row[] = []): string[] {
   const differs = (column: string): boolean => {
-    const [least, most] = endsOf(rows, column);
-    return most > ALIKE * least;
+    const [min, max] = endsOf(rows, column);
+    return max > ALIKE * min;
   };
   if (!differs("loadMs") || !differs("during")) return [];
   return [

@@ -50,12 +50,18 @@ export function faultWarnings(
 function holdWarnings({ scenario, healedAtUs, holdsFelt = [] }: ScenarioOutcome): string[] {
   return scenario.faults.flatMap((fault, i) => {
     if (fault.kind !== "hold" || usOf(fault.atMs) > healedAtUs) return [];
-    const isOccurrence = (felt: HoldFault): boolean =>
-      (["what", "answer", "peer", "key"] as const).every((name) => felt[name] === fault[name]) &&
-      [felt.node, ANY_NODE].includes(fault.node) && (recurs(fault) || felt.atMs === fault.atMs);
-    if (holdsFelt.some(isOccurrence)) return [];
+    if (holdsFelt.some((felt) => isOccurrenceOf(fault, felt))) return [];
     return `faults[${i}] kept nothing back in at least one run: no such call or disk access came in its time`;
   });
+}
+
+/** Returns true if `felt`, a hold that took effect, comes from the scenario's `fault`. */
+function isOccurrenceOf(fault: HoldFault, felt: HoldFault): boolean {
+  const targetFields = ["what", "answer", "peer", "key"] as const;
+  const isSameTarget = targetFields.every((name) => felt[name] === fault[name]);
+  const isSameNode = fault.node === felt.node || fault.node === ANY_NODE;
+  const isSameTime = recurs(fault) || felt.atMs === fault.atMs;
+  return isSameTarget && isSameNode && isSameTime;
 }
 
 /**
@@ -179,8 +185,9 @@ function roundWarnings(
   if (last === undefined || movesData(last)) return [];
   const why = "as repairs wait for rounds that come at the same times in every run";
   const warnings: string[] = [];
-  const endsAlike = !faults.some(recurs);
-  if (concerns.includes("recoverMs") && endsAlike && recovery.ms > 0 && recovery.ms < mostMs) {
+  const hasFixedEnd = !faults.some(recurs);
+  const recoveryWaited = recovery.ms > 0 && recovery.ms < mostMs;
+  if (concerns.includes("recoverMs") && hasFixedEnd && recoveryWaited) {
     const name = `faults[${faults.indexOf(last)}]`;
     warnings.push(
       `recoverMs depends on when the last fault ends, ${why}: vary ${name}.atMs to see how much`,
@@ -188,7 +195,8 @@ function roundWarnings(
   }
   // A `convergeMs` far below one round has not waited for a round. It is only the time that the
   // last puts took to reach all owners.
-  if (concerns.includes("convergeMs") && convergence.ms > roundMs / 10 && convergence.ms < mostMs) {
+  const convergenceWaited = convergence.ms > roundMs / 10 && convergence.ms < mostMs;
+  if (concerns.includes("convergeMs") && convergenceWaited) {
     warnings.push(
       `convergeMs depends on when the load ends, ${why}: vary its length to see how much`,
     );

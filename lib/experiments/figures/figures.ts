@@ -61,7 +61,8 @@ function percentile(percent: number, title: string, label: string): Definition {
   const of: Definition["of"] = ({ tally }) => tally.latency.percentileMs(percent) ?? NaN;
   const hasTooFew = (sample: Sample): boolean => {
     const ms = of(sample) * (1 - RESOLUTION);
-    return sample.tally.ok < Math.round(100 * BEYOND_MIN / (100 - percent)) ||
+    const operationsNeeded = Math.round(100 * BEYOND_MIN / (100 - percent));
+    return sample.tally.ok < operationsNeeded ||
       isRare(sample.evidence, ({ maxMs }) => maxMs >= ms);
   };
   return { title, label, about: label, of, overTime: "value", hasTooFew };
@@ -102,7 +103,8 @@ function isSeldomDisturbed({ tally, evidence }: Sample): boolean {
  */
 function isShort({ tally, counts, evidence }: Sample): boolean {
   const runMs = 1_000 * counts.seconds / counts.runs;
-  return evidence.periods.length > 0 && runMs < BEYOND_MIN * (tally.latency.percentileMs(50) ?? 0);
+  const medianMs = tally.latency.percentileMs(50) ?? 0;
+  return evidence.periods.length > 0 && runMs < BEYOND_MIN * medianMs;
 }
 
 /** The largest share of the throughput that may depend on where the measurement begins and ends. */

@@ -39,8 +39,9 @@ function spoils(
   what: Spoilable,
 ): boolean {
   if (what === "timeouts") return lagP99Ms > SHARE_MAX * patienceMs;
-  return clientLagMs + nodeLagMs > SHARE_MAX * requestMs ||
-    (what === "tails" && lagP99Ms > requestMs);
+  const distortsAllTimes = clientLagMs + nodeLagMs > SHARE_MAX * requestMs;
+  const distortsTails = lagP99Ms > requestMs;
+  return distortsAllTimes || (what === "tails" && distortsTails);
 }
 
 /**
@@ -48,8 +49,8 @@ function spoils(
  * lag does.
  */
 export function whySpoiled(lags: readonly object[] | undefined, what: Spoilable): string | null {
-  const [worst] = (lags as readonly Lag[] ?? []).filter((lag) => spoils(lag, what))
-    .sort((a, b) => b.lagP99Ms - a.lagP99Ms);
+  const distorting = (lags as readonly Lag[] ?? []).filter((lag) => spoils(lag, what));
+  const [worst] = distorting.sort((a, b) => b.lagP99Ms - a.lagP99Ms);
   if (worst === undefined) return null;
   const { clientLagMs, nodeLagMs, lagP99Ms, requestMs } = worst;
   return `nodes lagged by ${nodeLagMs} ms and clients by ${clientLagMs} ms on average, and by ` +
@@ -68,9 +69,8 @@ export function lagWarnings(lags: readonly object[] = []): string[] {
     tails: "had stalls, which lengthen the highest percentiles",
     timeouts: "had stalls, which can make nodes give up on each other",
   }[what];
+  const reason = whySpoiled(lags, what);
   return [
-    `${runs} ${effect}: ${
-      whySpoiled(lags, what)
-    }. Lower the load, lengthen the delays, or stop other programs.`,
+    `${runs} ${effect}: ${reason}. Lower the load, lengthen the delays, or stop other programs.`,
   ];
 }

@@ -103,7 +103,8 @@ export class MeasuredRun {
   constructor(readonly outcome: ScenarioOutcome, private readonly findsStale: boolean = true) {
     const { history } = outcome;
     this.operations = measuredOperations(history);
-    const causality = this.causality = new Causality(history);
+    const causality = new Causality(history);
+    this.causality = causality;
     const misses = findsStale ? staleReads({ history, causality, writes: causality.byKey }) : [];
     this.stale = new Set(misses.map(({ operations }) => operations?.[0]));
     this.answers = withFinalStall(answersOf(this.operations, outcome), this.operations, outcome);
@@ -128,7 +129,7 @@ export class MeasuredRun {
       if (isServed && each.endedAt >= fromUs && each.endedAt < untilUs) completed++;
     }
     const { steps, ...work } = workBetween(readings, fromUs, toUs);
-    const working = steps.filter((count, i) => count > 0 || i < scenario.nodes.length);
+
     const seconds = tookUs / 1e6;
     const tally = new Tally();
     const counts: Sample["counts"] = {
@@ -141,7 +142,7 @@ export class MeasuredRun {
       versions: 0,
       ...this.losses(span === undefined && (kind === "put" || kind === "all")),
       ...work,
-      busiest: Math.max(...working) * working.length / working.reduce((sum, each) => sum + each, 0),
+      busiest: busiestOverMean(steps, scenario.nodes.length),
       convergeMs: span === undefined ? convergence.ms : NaN,
       recoverMs: span === undefined ? recovery.ms : NaN,
     };
@@ -176,7 +177,8 @@ export class MeasuredRun {
     const isInside = (us: number): boolean => us >= span.fromUs && us < span.toUs;
     const begun = this.operations.filter(({ startedAt }) => isInside(startedAt));
     const ended = this.outcome.history.operations.filter(({ endedAt }) => isInside(endedAt));
-    return this.lastNear = { span, begun, ended };
+    this.lastNear = { span, begun, ended };
+    return this.lastNear;
   }
 
   /**
@@ -212,12 +214,23 @@ export class MeasuredRun {
       return { puts: NaN, putsLost: NaN, runsAtRisk: NaN, runsWithLoss: NaN };
     }
     const owners = Math.min(config.n, nodes.length);
-    const [puts, excused] = [check.examined / owners, check.excusedOperations?.length ?? 0];
+    const puts = check.examined / owners;
+    const excused = check.excusedOperations?.length ?? 0;
     const putsLost = Math.min(puts, check.found / owners + excused);
     const isAtRisk = faults.filter(recurs)
       .some(({ kind }) => FAULTS[kind].destroys || config.durability !== "commit");
-    return { puts, putsLost, runsAtRisk: Number(isAtRisk), runsWithLoss: Number(putsLost > 0) };
+    return { puts, putsLost, runsAtRisk: isAtRisk ? 1 : 0, runsWithLoss: putsLost > 0 ? 1 : 0 };
   }
+}
+
+/**
+ * Returns the steps of the busiest machine divided by the mean. The first `founders` machines always
+ * count, and a spare only if it has done any work.
+ */
+function busiestOverMean(steps: readonly number[], founders: number): number {
+  const working = steps.filter((count, i) => count > 0 || i < founders);
+  const total = working.reduce((sum, count) => sum + count, 0);
+  return Math.max(...working) * working.length / total;
 }
 
 /** The typical latency at the start or the end of a run is the median of this many answers. */
@@ -247,15 +260,14 @@ function answersOf(
   const latencies = byStart.filter(({ outcome }) => outcome === "ok")
     .map(({ startedAt, endedAt }) => endedAt - startedAt);
   const medianOf = (some: readonly number[]): number => quantileOf(some, 0.5).measured || 0;
-  const [firstUs, lastUs] = [medianOf(latencies.slice(0, EDGE)), medianOf(latencies.slice(-EDGE))];
+  const firstUs = medianOf(latencies.slice(0, EDGE));
+  const lastUs = medianOf(latencies.slice(-EDGE));
   // Two loads have no steady latency: a burst that is over before its first answers arrive, and an
   // overload, in which even the first answers have waited in a backlog.
   const isOverloaded = operations.some(({ reason }) => reason === "overloaded");
   const isSteady = "openLoop" in workload && sendingUs > firstUs && !isOverloaded;
-  return {
-    untilUs: Infinity,
-    tookUs: sendingUs + (isSteady ? Math.max(0, lastUs - firstUs) : lastUs),
-  };
+  const drainUs = isSteady ? Math.max(0, lastUs - firstUs) : lastUs;
+  return { untilUs: Infinity, tookUs: sendingUs + drainUs };
 }
 
 /**

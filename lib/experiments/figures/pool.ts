@@ -16,8 +16,9 @@ class Pool {
   /** Adds the sample of one run. The pool takes ownership of the sample, and may change it. */
   add(sample: Sample): void {
     this.runs.push(new Map(FIGURE_NAMES.map((name) => [name, valueOf(name, sample)])));
-    const { tally, counts, evidence, whyEmpty } = this.total ??= sample;
+    this.total ??= sample;
     if (this.total === sample) return;
+    const { tally, counts, evidence, whyEmpty } = this.total;
     tally.add(sample.tally);
     for (const period of sample.evidence.periods) evidence.periods.push(period);
     for (const why of sample.whyEmpty) whyEmpty.add(why);
@@ -84,7 +85,8 @@ class Pool {
     const isWhole = this.sample.spanSeconds === undefined;
     const rare = FIGURE_NAMES.filter((name) => isWhole && this.hasTooFewRuns(name));
     const row = { ...figuresOf(this.sample, rare) } as Record<string, Cell>;
-    for (const name of this.runs.length > 1 ? FIGURE_NAMES : []) {
+    if (this.runs.length < 2) return row;
+    for (const name of FIGURE_NAMES) {
       if (name === "operations") continue;
       const { low, high } = this.estimate(name);
       row[`${name}Low`] = shown(low);
@@ -150,5 +152,7 @@ export function figuresOf(sample: Sample, rare: readonly Figure[] = []): Row {
  */
 function shown(value: number): number | null {
   if (!Number.isFinite(value)) return null;
-  return value >= 1_000 ? Math.round(value) : rounded(value, value > 99.9 && value < 100 ? 6 : 4);
+  if (value >= 1_000) return Math.round(value);
+  const isJustBelow100 = value > 99.9 && value < 100;
+  return rounded(value, isJustBelow100 ? 6 : 4);
 }

@@ -157,17 +157,20 @@ export class RecoveryTimer {
   saw(atUs: number, obstacle: Obstacle | null, isCopying: () => boolean): void {
     const { config, convergeWithinMs } = this.scenario;
     const ms = Math.max(0, atUs - this.sinceUs) / US_PER_MS;
-    const idleUs = atUs - Math.max(this.healedAtUs, this.progressUs);
     if (obstacle === null) {
-      this.result = ms > convergeWithinMs
-        ? NOT_TIMED.late
-        : { ms, startUs: this.sinceUs, endUs: atUs };
-    } else if (ms >= convergeWithinMs || idleUs >= usOf(2 * config.timeoutMs)) {
-      this.progressUs = atUs;
-      if (!this.isWorkedOn(obstacle) && !isCopying()) this.result = WHY_NEVER[obstacle];
-      else if (ms >= convergeWithinMs) {
-        this.result = lackingSetting(config, obstacle) ?? NOT_TIMED.late;
-      }
+      const isLate = ms > convergeWithinMs;
+      this.result = isLate ? NOT_TIMED.late : { ms, startUs: this.sinceUs, endUs: atUs };
+      return;
+    }
+    const idleUs = atUs - Math.max(this.healedAtUs, this.progressUs);
+    const isOutOfTime = ms >= convergeWithinMs;
+    const isIdle = idleUs >= usOf(2 * config.timeoutMs);
+    if (!isOutOfTime && !isIdle) return;
+    this.progressUs = atUs;
+    if (!this.isWorkedOn(obstacle) && !isCopying()) {
+      this.result = WHY_NEVER[obstacle];
+    } else if (isOutOfTime) {
+      this.result = lackingSetting(config, obstacle) ?? NOT_TIMED.late;
     }
   }
 

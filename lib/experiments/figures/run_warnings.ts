@@ -13,6 +13,7 @@ import { faultWarnings } from "./fault_warnings.ts";
 import type { MeasuredRun } from "./measured_run.ts";
 import { NOT_TIMED, whyEmpty } from "./timing.ts";
 
+/** A distortion of a figure is worth a warning only above this share. */
 const EXCESS_MAX = 0.1;
 /** `excessOfFailures` cuts a run into periods with about this many operations of each client. */
 const OPERATIONS_A_PERIOD = 10;
@@ -76,14 +77,14 @@ function hasFailedPreload({ operations, preloaded }: History): boolean {
  */
 function staleWarnings({ outcome: { history }, causality, stale }: MeasuredRun): string[] {
   const isOpen = ({ blind, outcome }: Operation): boolean => blind && outcome === "indeterminate";
-  const writes = new Map(
-    [...causality.byKey].filter(([, { deletes }]) => deletes.some(isOpen))
-      .map(([key, { puts, deletes }]) => [key, {
-        puts: puts.filter((put) => deletes.every((each) => !isOpen(each) || precedes(each, put))),
-        deletes: deletes.filter((each) => !isOpen(each)),
-      }]),
-  );
-  if (writes.size === 0) return [];
+  const affectedKeys = [...causality.byKey].filter(([, { deletes }]) => deletes.some(isOpen));
+  if (affectedKeys.length === 0) return [];
+  // Search for stale reads again without the open deletes, among the puts that followed them.
+  const writes = new Map(affectedKeys.map(([key, { puts, deletes }]) => {
+    const open = deletes.filter(isOpen);
+    const laterPuts = puts.filter((put) => open.every((each) => precedes(each, put)));
+    return [key, { puts: laterPuts, deletes: deletes.filter((each) => !isOpen(each)) }];
+  }));
   const excused = staleReads({ history, causality, writes })
     .filter(({ operations }) => !stale.has(operations?.[0]));
   if (excused.length <= EXCESS_MAX * stale.size) return [];
@@ -105,10 +106,9 @@ function hasFound({ checks }: ScenarioOutcome, checker: string): boolean {
 function modeWarnings({ outcome, stale }: MeasuredRun): string[] {
   const { mode } = outcome.scenario.config;
   if (mode === "dvv") return [];
-  const figures = [
-    ...stale.size > 0 ? ["stale"] : [],
-    ...hasFound(outcome, "no-lost-write") ? ["lost"] : [],
-  ];
+  const figures: string[] = [];
+  if (stale.size > 0) figures.push("stale");
+  if (hasFound(outcome, "no-lost-write")) figures.push("lost");
   return figures.map((figure) =>
     `${figure} counts a value as missing even if ${mode} has replaced it with a newer one whose writer had not read it: to leave that out, set config.mode to dvv`
   );
@@ -208,7 +208,7 @@ function hasBurstOfFailures(operations: readonly Operation[]): boolean {
     operations.filter(({ outcome }) => outcome !== "ok"),
     ({ client, startedAt }) => `${client} ${Math.floor(startedAt / US_PER_MS)}`,
   );
-  return [...bursts.values()].some(({ length }) => length >= BURST_MIN);
+  return [...bursts.values()].some((burst) => burst.length >= BURST_MIN);
 }
 
 /**
@@ -218,19 +218,19 @@ function hasBurstOfFailures(operations: readonly Operation[]): boolean {
  * 0.4.
  */
 function excessOfFailures(operations: readonly Operation[], clients: number): number {
-  const [fromUs = 0, toUs = 0] = [operations[0]?.startedAt, operations.at(-1)?.startedAt];
+  const fromUs = operations[0]?.startedAt ?? 0;
+  const toUs = operations.at(-1)?.startedAt ?? 0;
   const periods = Math.min(
     PERIODS_MAX,
     Math.ceil(operations.length / clients / OPERATIONS_A_PERIOD),
   );
   const periodOf = (us: number): number =>
     Math.floor(periods * (us - fromUs) / (toUs - fromUs + 1));
-  const groups = [
-    ...Map.groupBy(operations, ({ client, startedAt }) => client + clients * periodOf(startedAt))
-      .values(),
-  ];
-  const failedOf = (some: readonly Operation[]): number =>
+  const groupOf = ({ client, startedAt }: Operation): number =>
+    client + clients * periodOf(startedAt);
+  const groups = [...Map.groupBy(operations, groupOf).values()];
+  const failedShare = (some: readonly Operation[]): number =>
     some.filter(({ outcome }) => outcome !== "ok").length / some.length;
-  return failedOf(operations) -
-    groups.reduce((sum, group) => sum + failedOf(group), 0) / groups.length;
+  const meanOfGroups = groups.reduce((sum, group) => sum + failedShare(group), 0) / groups.length;
+  return failedShare(operations) - meanOfGroups;
 }

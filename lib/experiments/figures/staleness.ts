@@ -53,8 +53,8 @@ export class StalenessHistory {
    * acknowledgements.
    */
   acknowledged(key: string, version: number, ackedMs: number): void {
-    let written = this.writes.get(key);
-    if (written === undefined) this.writes.set(key, written = []);
+    const written = this.writes.get(key) ?? [];
+    this.writes.set(key, written);
     const last = written.at(-1);
     if (last !== undefined && (last.version >= version || last.ackedMs > ackedMs)) {
       throw new RangeError(`version ${version} of '${key}' was acknowledged out of order`);

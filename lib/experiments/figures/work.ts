@@ -36,7 +36,8 @@ export function isRepair(method: string, purpose = "replicate"): boolean {
 export function workBetween(readings: readonly WorkReading[], fromUs: number, toUs: number): Work {
   const at = (us: number, count: (work: Work) => number): number => {
     const last = Math.max(0, readings.findLastIndex(({ atUs }) => atUs <= us));
-    const [earlier, later] = [readings[last], readings[last + 1]];
+    const earlier = readings[last];
+    const later = readings[last + 1];
     if (earlier === undefined) return NaN;
     if (later === undefined || us <= earlier.atUs) return count(earlier);
     const share = (us - earlier.atUs) / (later.atUs - earlier.atUs);
