@@ -46,15 +46,25 @@ const LOADS: Subject = {
     named(/\bload$/),
   ],
   isOther,
-  isNever: (column) =>
-    namesLatency(column.head) || hasShortUnit(column.head) ||
-    named(/\b(id|port|status|code)$|^http req (\w+ing|blocked|tls|failed)/)(column) ||
-    // Exclude percentiles such as p99, but not host names such as web-p01.
-    named(/\bt?p\d\d/)(column) && !/\w-p[0-4]/.test(column.head) || /\d%/.test(column.head) ||
-    // Exclude a column of Unix times, as a list of single requests has.
-    (column.head === "" || namesTime(column)) && !namesLoad(column) &&
-      /^1\d{9}/.test(column.first[0] ?? ""),
+  isNever: (column) => isLatencyOrId(column) || isPercentile(column) || isUnixTime(column),
 };
+
+function isLatencyOrId(column: Column): boolean {
+  return namesLatency(column.head) || hasShortUnit(column.head) ||
+    named(/\b(id|port|status|code)$|^http req (\w+ing|blocked|tls|failed)/)(column);
+}
+
+/** Returns true for a heading such as p99 or 95%, but not for a host name such as web-p01. */
+function isPercentile(column: Column): boolean {
+  const isHost = /\w-p[0-4]/.test(column.head);
+  return (named(/\bt?p\d\d/)(column) && !isHost) || /\d%/.test(column.head);
+}
+
+/** Returns true for a column of Unix times, as a list of single requests has. */
+function isUnixTime(column: Column): boolean {
+  const mayBeTime = (column.head === "" || namesTime(column)) && !namesLoad(column);
+  return mayBeTime && /^1\d{9}/.test(column.first[0] ?? "");
+}
 
 /**
  * Returns the columns that hold the times: none, one, or a column of dates followed by a column of
@@ -80,9 +90,9 @@ function timeColumns(all: readonly Column[], wanted: Column | undefined): Column
   const first = columns.find((column) => !namesLoad(column)) ?? columns[0];
   const rises = first?.index === 0 && isNumeric(first) &&
     numbersOf(first).every((time, i, times) => time > (times[i - 1] ?? -1));
-  return first !== undefined && (all.length === 2 && !wanted || all.length > 1 && rises)
-    ? [first]
-    : [];
+  const isPair = all.length === 2 && !wanted;
+  const holdsTimes = isPair || (all.length > 1 && rises);
+  return first !== undefined && holdsTimes ? [first] : [];
 }
 
 export function timeText(cells: readonly string[], [first, second]: readonly Column[]): string {
@@ -100,12 +110,15 @@ function seriesOf(table: Table, others: readonly Column[], times: readonly Colum
   if (value === undefined || times.length === 0 || texts.length === 0) return undefined;
   const distinct = new Set<string>();
   let rows = 0;
-  table.scan(({ cells }) => (rows++, distinct.add(timeText(cells, times))));
+  table.scan(({ cells }) => {
+    rows++;
+    distinct.add(timeText(cells, times));
+  });
   if (2 * distinct.size > rows) return undefined;
   // Exactly two rows for each time can hold at most two series. If the text column has more names,
   // they label the steps of a single series.
   return seriesBy(table, texts, value)
-    .find(({ length }) => length > 1 && (2 * distinct.size < rows || length < 3));
+    .find((series) => series.length > 1 && (2 * distinct.size < rows || series.length < 3));
 }
 
 /**

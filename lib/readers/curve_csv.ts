@@ -184,7 +184,8 @@ function withoutSuffixes(text: string): string {
   const periods = new Set<string>();
   const exponentOf = (suffix: string, prefix = " ") => {
     const period = /(?:\/|[rq]p)([smh])/.exec(suffix)?.[1];
-    if (period !== undefined && periods.add(period).size > 1) {
+    if (period !== undefined) periods.add(period);
+    if (periods.size > 1) {
       throw new RangeError(
         `the loads must all be for the same span of time: '${suffix.trim()}' is not`,
       );
@@ -244,7 +245,8 @@ function pointsOf(
   // may have a row for each host.
   const addsUp = isLog || column?.series !== undefined && times.length > 0;
   const groups = new Map<string | number, (TimeCell & { load: string; digits: string })[]>();
-  let [rows, gaps] = [0, 0];
+  let rows = 0;
+  let gaps = 0;
   table.scan((row) => {
     const { line, cells } = row;
     // Skip a first row without any digit: it holds the units of the header, and is not data.
@@ -253,7 +255,10 @@ function pointsOf(
     const time = times.length === 0 ? `${rows}` : timeText(cells, times);
     const load = column === null ? "1" : cellOf(table, row, column);
     rows++;
-    if (load === null) return void gaps++;
+    if (load === null) {
+      gaps++;
+      return;
+    }
     const text = addsUp
       ? time.replace(column ? BELOW_SECONDS : /\.\d+$|(?<=^\d{10})\d+$/, "")
       : time;
@@ -315,7 +320,8 @@ function inOrder(points: readonly Timed[]): readonly Timed[] {
   }
   const back = points.findIndex(({ time }, i) => time < (points[i - 1]?.time ?? time));
   if (back === -1) return points;
-  const [before, { line, text }] = [points[back - 1] as TimeCell, points[back] as TimeCell];
+  const before = points[back - 1] as TimeCell;
+  const { line, text } = points[back] as TimeCell;
   throw new LineError(line, `the times must be in order: '${text}' follows '${before.text}'`);
 }
 
@@ -325,7 +331,8 @@ function inOrder(points: readonly Timed[]): readonly Timed[] {
  */
 function withQuietSeconds(points: readonly Timed[]): Timed[] {
   return points.toSorted((a, b) => a.time - b.time).flatMap((point, i, sorted) => {
-    const [from, to] = [point.time + 1, (sorted[i + 1]?.time ?? 0) - 1];
+    const from = point.time + 1;
+    const to = (sorted[i + 1]?.time ?? 0) - 1;
     const quiet = from > to ? [] : [...new Set([from, to])];
     return [point, ...quiet.map((time) => ({ ...point, time, load: 0 }))];
   });

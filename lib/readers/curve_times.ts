@@ -36,12 +36,7 @@ export const isTime = (text: string): boolean =>
 export function timesOf(cells: readonly TimeCell[], order: DateOrder | undefined): number[] {
   const read = (order: DateOrder) => cells.map(({ text }) => secondsOf(text, order));
   const parts = cells.map(({ text }) => DAY_AND_MONTH.exec(text));
-  const isAbove12 = (at: number) => parts.some((part) => Number(part?.[at]) > 12);
-  order ??= isAbove12(4)
-    ? "month-first"
-    : isAbove12(2) || parts.every((part) => part === null || part[3] === ".")
-    ? "day-first"
-    : undefined;
+  order ??= orderShownBy(parts);
   if (order !== undefined) return overMidnight(cells, read(order));
   const [one, other] = DATE_ORDERS.map(read) as [number[], number[]];
   const since = (times: number[], i: number) => (times[i] as number) - (times[0] as number);
@@ -50,6 +45,17 @@ export function timesOf(cells: readonly TimeCell[], order: DateOrder | undefined
   if (!isOrdered(one)) return other;
   const { line, text } = differing;
   throw new LineError(line, `'${text}' may begin with the day or with the month`, "dates");
+}
+
+/**
+ * Returns the order of day and month that matches of `DAY_AND_MONTH` reveal: a number above 12 must
+ * be the day, and dates with points have the day first. Returns undefined if nothing reveals it.
+ */
+function orderShownBy(dates: readonly (RegExpExecArray | null)[]): DateOrder | undefined {
+  const isAbove12 = (group: number): boolean => dates.some((date) => Number(date?.[group]) > 12);
+  if (isAbove12(4)) return "month-first";
+  if (isAbove12(2) || dates.every((date) => date === null || date[3] === ".")) return "day-first";
+  return undefined;
 }
 
 function isOrdered(times: readonly number[]): boolean {
@@ -88,7 +94,10 @@ function spelled(text: string, order: DateOrder): { rest: string; seconds: numbe
       seconds += Number(`0.${fraction}`) - (sign === "-" ? -60 : 60) * (60 * hours + +minutes);
       return half;
     })
-    .replace(/(?<=[ T])24(?=:00(:00)?$)/, () => (seconds += DAY_S, "00"))
+    .replace(/(?<=[ T])24(?=:00(:00)?$)/, () => {
+      seconds += DAY_S;
+      return "00";
+    })
     .replace(DAY_AND_MONTH, (_, _weekday, first, _mark, second, year = "2024") => {
       const [day, month] = order === "day-first" ? [first, second] : [second, first];
       // A month above 12 makes the date invalid. Chrono would take it for the day, and so mix both

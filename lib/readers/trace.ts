@@ -134,7 +134,9 @@ function requestsIn(body: string, layout: Layout): Rows {
       const why = `the row has ${cells.length} cells, the header ${heads.length}`;
       throw new LineError(line, `${why}: put double quotes around a cell that has '${separator}'`);
     }
-    const [time = "", key = "", word = ""] = [cells[at.time], cells[at.key], cells[at.operation]];
+    const time = cells[at.time] ?? "";
+    const key = cells[at.key] ?? "";
+    const word = cells[at.operation] ?? "";
     const flaw = isComment ? "a comment" : flawOf(word, key);
     if (flaw !== null) {
       counts.set(flaw, (counts.get(flaw) ?? 0) + 1);
@@ -199,7 +201,7 @@ function spreadOut(timed: readonly Timed[]): number {
   for (let from = 0, to = 0; from < timed.length; from = to) {
     while (timed[to]?.us === timed[from]?.us) to++;
     const group = timed.slice(from, to);
-    group.forEach((row, i) => row.us += Math.floor(1e6 * i / group.length));
+    for (const [i, row] of group.entries()) row.us += Math.floor(1e6 * i / group.length);
     if (group.length > 1) spread += group.length;
   }
   return spread;
@@ -212,10 +214,9 @@ function summaryOf(requests: readonly Request[], spanUs: number): string {
   });
   const keys = plural(new Set(requests.map(({ key }) => key)).size, "key");
   const rate = Number((1e6 * (requests.length - 1) / spanUs).toPrecision(3));
+  const format = spanUs < 6e8 ? formatSpan : formatDuration;
   const span = spanUs === 0
     ? "at one instant"
-    : `over ${
-      (spanUs < 6e8 ? formatSpan : formatDuration)(spanUs / 1_000)
-    }, ${rate} a second on average`;
+    : `over ${format(spanUs / 1_000)}, ${rate} a second on average`;
   return `${plural(requests.length, "row")} (${listed(acts)}) on ${keys} ${span}`;
 }

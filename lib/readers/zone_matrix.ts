@@ -140,7 +140,8 @@ function matrixIn(
       continue;
     }
     units.add(unit ?? "ms (assumed, as no unit is given)");
-    const [from, to] = [zoneName(cell.from), zoneName(cell.to)];
+    const from = zoneName(cell.from);
+    const to = zoneName(cell.to);
     const row = zones.get(from) ?? new Map<string, string>();
     if (row.has(to) && row.get(to) !== `${ms}`) {
       throw new LineError(cell.line, `${from} to ${to} has two different latencies: keep only one`);

@@ -235,7 +235,8 @@ function gridPairs(head: CsvLine, body: readonly CsvLine[], separator: string): 
     body.every(({ cells }, i) =>
       !cells.includes("") && cells.length === (body[0]?.cells.length ?? 0) + step * i
     );
-  const [isUpper, isLower] = [changesBy(-1), changesBy(1)];
+  const isUpper = changesBy(-1);
+  const isLower = changesBy(1);
   const isTurned = /\b(to|dest\w*|dst)\b.* (from|source|src)\b/.test(wordsOf(corner));
   return body.flatMap((row) => {
     const { line, cells: [label = "", ...values] } = row;

@@ -124,12 +124,15 @@ export function metricsOf(table: Table, subject: Subject, asked?: string): Colum
   if (value === undefined || (askedColumn(columns, asked) ?? value) !== value) return null;
   const texts = columns.filter((column) => !isNumeric(column));
   const labels = texts.some(named(NAMES_METRIC)) ? texts.filter(named(NAMES_METRIC)) : texts;
-  return seriesBy(table, labels, value).find((series, i) =>
-    named(NAMES_METRIC)(labels[i] as Column) && (series.length > 1 || !asked) ||
-    askedColumn(series, asked) !== undefined && askedColumn(columns, asked) === undefined ||
-    series.length > 1 && series.some(named(NAMES_OTHER)) &&
-      series.some((each) => subject.names[0]?.(each))
-  ) ?? null;
+  const namesMetrics = (series: readonly Column[], i: number): boolean => {
+    if (named(NAMES_METRIC)(labels[i] as Column) && (series.length > 1 || !asked)) return true;
+    const isAskedByName = askedColumn(series, asked) !== undefined &&
+      askedColumn(columns, asked) === undefined;
+    if (isAskedByName) return true;
+    return series.length > 1 && series.some(named(NAMES_OTHER)) &&
+      series.some((each) => subject.names[0]?.(each));
+  };
+  return seriesBy(table, labels, value).find(namesMetrics) ?? null;
 }
 
 /** Returns the column that the user has named, by its heading or by its number from 1. */
@@ -178,8 +181,8 @@ export function chooseColumn(
   const possible = allowed.filter((column) => !subject.isOther(column));
   const found = [...ranks, possible].find((rank) => rank.length > 0) ??
     (numeric.length === 1 ? allowed : []);
-  const [column = refuse(`none of the columns holds ${subject.plural}: they are`, []), second] =
-    found;
+  const column = found[0] ?? refuse(`none of the columns holds ${subject.plural}: they are`, []);
+  const second = found[1];
   if (column.series !== undefined && numeric.length > 1 && (second || found === possible)) {
     refuse("the rows hold several metrics:", second ? found : allowed);
   }

@@ -15,7 +15,8 @@ const NAMES_KEPT_MAX = 100_000;
 export function firstPart(text: string): string | null {
   if (text.length <= 2 * CHARACTERS_MAX) return null;
   const firstDigit = text.search(/\d/);
-  let [rows, characters] = [0, 0];
+  let rows = 0;
+  let characters = 0;
   for (const { 0: row, index } of text.matchAll(/^[ \t,;]*[^\s,;#].*/gm)) {
     if (index + row.length <= firstDigit) continue;
     rows++;

@@ -75,11 +75,18 @@ export function plainText(given: string): string {
   return text;
 }
 
+/** Returns the index of the first newline from `from` on, or the text's length if there is none. */
+function lineEndFrom(text: string, from: number): number {
+  const index = text.indexOf("\n", from);
+  return index === -1 ? text.length : index;
+}
+
 function requireFewLines(text: string): void {
-  let [line, filled] = [0, 0];
-  for (let from = 0, end; from < text.length; from = end + 1) {
-    end = text.indexOf("\n", from) >>> 0;
-    const content = text.slice(from, end);
+  let line = 0;
+  let filled = 0;
+  for (let from = 0; from < text.length;) {
+    const content = text.slice(from, lineEndFrom(text, from));
+    from += content.length + 1;
     line++;
     if (content.trim() !== "") filled++;
     if (filled > LINES_MAX + 1 || line > 3 * LINES_MAX) {
@@ -97,7 +104,10 @@ export function tableOfRows(
   rows: readonly CsvLine[],
   rowsLeftOut: number,
 ): Table {
-  const scan: Table["scan"] = (visit) => (rows.forEach(visit), rowsLeftOut);
+  const scan: Table["scan"] = (visit) => {
+    rows.forEach(visit);
+    return rowsLeftOut;
+  };
   const firstRows = rows.slice(0, PROBED);
   return { separator: ",", impliesPoint: true, titles: [], head, firstRows, scan };
 }
@@ -122,7 +132,7 @@ export function readTable(text: string, known?: string): Table {
  */
 export function* rowsIn(text: string, separator: string): Generator<CsvLine> {
   for (let from = 0, above = 0, wide = 0; from < text.length;) {
-    const lines = text.slice(from, text.indexOf("\n", from + CHUNK) >>> 0).split("\n");
+    const lines = text.slice(from, lineEndFrom(text, from + CHUNK)).split("\n");
     let rows: CsvLine[];
     try {
       rows = split(lines.join("\n"), separator);
@@ -252,7 +262,10 @@ function tableOf(lines: () => Iterable<CsvLine>, separator: string): Table {
 
 function firstOf(rows: Iterable<CsvLine>): CsvLine[] {
   const first: CsvLine[] = [];
-  for (const row of rows) if (first.push(row) === PROBED) break;
+  for (const row of rows) {
+    first.push(row);
+    if (first.length === PROBED) break;
+  }
   return first;
 }
 

@@ -177,11 +177,6 @@ const FORMATS: readonly Format[] = [
     advice: "It has statistics, not latencies: run fio with --write_lat_log",
   },
   {
-    name: "redis-benchmark -q",
-    signature: /^[A-Z][^:\n]*: [\d.]+ requests per second *$/m,
-    advice: "It has rates, not latencies: give a table with rows such as p50,2ms and p99,9ms",
-  },
-  {
     name: "fio",
     // A line of fio's log has the time in ms, the value, the direction and the block size. Later
     // versions add the offset and the priority.

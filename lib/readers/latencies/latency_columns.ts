@@ -175,11 +175,14 @@ function requireSingle(table: Table, all: readonly Column[], chosen: Column, ask
   const speaksAgainst = (column: Column) =>
     isBucket(column) ||
     (isStatistic(column) || isRange(column)) && (!isNamed(chosen) || isClock(chosen));
-  const sign = all.find((column) =>
-    column.index === chosen.index
-      ? !asked && named(AMOUNT)(column) && !hasUnit(column) && all.some(hasUnit)
-      : !countsUp(numbersOf(column)) && (isCounted(column) || !asked && speaksAgainst(column))
-  );
+  const showsSummary = (column: Column): boolean => {
+    if (column.index === chosen.index) {
+      return !asked && named(AMOUNT)(column) && !hasUnit(column) && all.some(hasUnit);
+    }
+    if (countsUp(numbersOf(column))) return false;
+    return isCounted(column) || (!asked && speaksAgainst(column));
+  };
+  const sign = all.find(showsSummary);
   if (sign === undefined) return;
   const why = `column ${listOf([sign])} shows that each row stands for many requests`;
   throw new LineError(lineOf(table), `${why}. ${LATENCIES.advice}`);

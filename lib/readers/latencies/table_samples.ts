@@ -54,7 +54,8 @@ export function tableSamples(
   const line = lineOf(table);
   if (!table.firstRows[0]) throw new LineError(line, "the file has no latency below this line");
   const { chosen, notes } = latencyColumns(table, format, options.column);
-  const [all, columns] = [columnsOf(table), [...new Set(chosen.values())]];
+  const all = columnsOf(table);
+  const columns = [...new Set(chosen.values())];
   const label = labelColumn(all, columns[0]);
   const { cells, failed, rowsLeftOut, hasMore } = collect(table, columns, label, format);
   const quantities = cells.map(quantitiesOf);
@@ -75,13 +76,15 @@ export function tableSamples(
     }
     const other = own.find(({ unit }) => unit !== null && unit !== "ms")?.unit;
     const values = own.map(({ line, text, digits, unit: ownUnit }) => {
-      const [value, unit] = [numberOf(digits, mark), ownUnit ?? usual];
+      const value = numberOf(digits, mark);
+      const unit = ownUnit ?? usual;
       if (unit !== undefined) units.add(unit);
       else if (value !== 0 && other) {
         throw new LineError(line, `'${text}' has no unit, but others are in ${other}`, "unit");
       }
       const ms = inMs(value, unit ?? "ms");
-      if (ms <= LATENCY_MS_MAX) return ms >= 0 ? ms : refuseCell(line, text);
+      if (ms < 0) refuseCell(line, text);
+      if (ms <= LATENCY_MS_MAX) return ms;
       throw new LineError(line, `'${text}' is longer than a day in ${unit ?? "ms"}`, "unit");
     });
     return label === undefined ? values : distributionOf(own, values, label);
@@ -94,7 +97,7 @@ export function tableSamples(
     format: format?.name ?? (label === undefined ? "a table" : "a table of percentiles"),
     kind: format?.kind ?? (label === undefined ? "latencies" : "percentiles"),
     ms: new Map([...chosen].map(([leg, column]) => [leg, ms[columns.indexOf(column)] ?? []])),
-    count: cells.reduce((sum, { length }) => sum + length, 0),
+    count: cells.reduce((sum, column) => sum + column.length, 0),
     units: [...units],
     columns: columns.filter(({ head }) => head !== "" || all.length > 1).map(nameOf),
     rowsLeftOut,
@@ -129,7 +132,8 @@ function collect(
   ));
   const found = columns.map((): Cell[] => []);
   const ended = new Set<Column>();
-  let [failed, unused] = [0, 0];
+  let failed = 0;
+  let unused = 0;
   const skipped = table.scan((row) => {
     const { line, cells } = row;
     const name = cells[label?.index ?? -1] ?? "";
@@ -188,7 +192,8 @@ function unitAbove({ titles }: Table): TimeUnit | undefined {
     // latencies.
     const title = cells.join(" ").slice(0, 500).replace(/\d\s*\p{L}+|(per |\/)\p{L}+/gu, "");
     const { unit } = headOf(title);
-    const [isOwn, isClock] = [ABOUT_LATENCIES.test(title), ABOUT_CLOCKS.test(title)];
+    const isOwn = ABOUT_LATENCIES.test(title);
+    const isClock = ABOUT_CLOCKS.test(title);
     if (unit === null || isClock && !isOwn && !hasShortUnit(title)) continue;
     if (!isClock && (isOwn || hasShortUnit(title) && !/^[#/]/.test(title))) return unit;
     if (unit === "ms") continue;
