@@ -132,11 +132,12 @@ function step(situation: Situation): { wish: number; outcome: string } {
   // A leaving node still runs, so it counts against the upper bound until it is gone.
   const most = Math.min(policy.nodesMax, Math.max(nodes, policy.nodesMax - sample.leaving.length));
   const bounded = Math.min(most, Math.max(least, needed));
-  const bound = needed > most || nodes > most
-    ? `, as the upper bound is ${policy.nodesMax}`
-    : needed >= least || nodes > least
-    ? ""
-    : `, as ${least > policy.nodesMin ? "N" : "the lower bound"} is ${least}`;
+  let bound = "";
+  if (needed > most || nodes > most) {
+    bound = `, as the upper bound is ${policy.nodesMax}`;
+  } else if (needed < least && nodes <= least) {
+    bound = `, as ${least > policy.nodesMin ? "N" : "the lower bound"} is ${least}`;
+  }
   const stay = (cause: string) => ({ wish: nodes, outcome: `stay at ${nodes} nodes${cause}` });
   if (needed <= nodes && bounded <= nodes && sample.leaving.length > 0) {
     return stay(` until ${sample.leaving.join(", ")} has left`);
@@ -186,11 +187,9 @@ function describeLoad({ policy, loads, serving, expected }: Situation): string {
   const percent = (share: number) => `${Math.round(100 * share)}%`;
   const shareOf = (rate: number) =>
     percent(rate / (Math.max(1, serving) * policy.capacityPerSecond));
-  const outlook = expected !== null
-    ? `, ${shareOf(expected)} is expected,`
-    : policy.kind === "predictive"
-    ? ", the past is too short for a forecast,"
-    : "";
+  let outlook = "";
+  if (expected !== null) outlook = `, ${shareOf(expected)} is expected,`;
+  else if (policy.kind === "predictive") outlook = ", the past is too short for a forecast,";
   return `The load is ${shareOf((loads.at(-1) as Load).perSecond)} of capacity${outlook} ` +
     `and the target is ${percent(policy.targetShare)}`;
 }

@@ -63,7 +63,8 @@ export class LoadCounter {
 
   private count(key: string): void {
     this.asReplica++;
-    if (this.block.push(key) < BLOCK) return;
+    this.block.push(key);
+    if (this.block.length < BLOCK) return;
     this.lastBlock = this.block;
     this.block = [];
   }

@@ -114,6 +114,8 @@ function sampleOf(reading: Reading, earlier: Reading["reports"]): Omit<Sample, "
   const hasMoved = rates.some(({ keys, ranges, hints }) =>
     ranges > 0 || keys + hints > 0 && down.length === 0
   );
+  const progress = hasMoved ? "moving" : "waiting";
+  const hasTransfers = receivers.length > 0 || leaving.length > 0;
   return {
     atMs,
     members,
@@ -125,7 +127,7 @@ function sampleOf(reading: Reading, earlier: Reading["reports"]): Omit<Sample, "
     hotKeys: Object.fromEntries(
       [...reports].flatMap(([id, { hotKey }]) => typeof hotKey === "string" ? [[id, hotKey]] : []),
     ),
-    transfers: receivers.length + leaving.length === 0 ? "none" : hasMoved ? "moving" : "waiting",
+    transfers: hasTransfers ? progress : "none",
     down,
     unhealthy: members.filter((id) => !isHealthy(id)),
     ...awaited.length > 0 && { awaited },

@@ -67,7 +67,7 @@ export function equalZones({ members, zones }: Sample, { n }: Policy): (readonly
  */
 function zoneFactor(id: NodeId, zones: readonly (readonly NodeId[])[]): number {
   const size = zones.find((zone) => zone.includes(id))?.length;
-  return size === undefined ? 1 : size / mean(zones.map(({ length }) => length));
+  return size === undefined ? 1 : size / mean(zones.map((zone) => zone.length));
 }
 
 export function sum(values: Iterable<number>): number {
@@ -129,7 +129,8 @@ export function forecast(loads: readonly Load[], { periodMs, leadMs }: Policy): 
   const then = loads.slice(0, index + 1).filter(({ atMs }, i) =>
     i === index || atMs > thenMs - leadMs
   );
-  const [today, before] = [mean(ratesOf(loads.slice(-then.length))), mean(ratesOf(then))];
+  const today = mean(ratesOf(loads.slice(-then.length)));
+  const before = mean(ratesOf(then));
   const tolerated = Math.min(Math.max(today, before * (1 - TOLERANCE)), before * (1 + TOLERANCE));
   return Math.max(0, Math.max(...ratesOf(ahead)) + today - tolerated);
 }

@@ -242,7 +242,8 @@ function withShortQueues(
   return candidates.filter(({ misses }) => `${misses}` === "p99").flatMap((least) => {
     const at = (nodes: number): Candidate => judged({ ...least, nodes, grown: true });
     if (least.nodes >= most || at(most).misses.includes("p99")) return [];
-    let [small, large] = [least.nodes, most];
+    let small = least.nodes;
+    let large = most;
     while (large - small > zones) {
       const middle = small + zones * Math.floor((large - small) / zones / 2);
       if (at(middle).misses.includes("p99")) small = middle;
@@ -281,12 +282,12 @@ function rankOf({ nodes, n, r, w, sloppy, calm }: Candidate, question: Question)
   const overlaps = r + w > n;
   return [
     nodes,
-    Number(!overlaps),
+    overlaps ? 0 : 1,
     Math.abs(n - COPIES_MEASURED),
     Math.max(r, w),
     p99Of(calm, question),
     r + w,
-    Number(!sloppy),
+    sloppy ? 0 : 1,
   ];
 }
 

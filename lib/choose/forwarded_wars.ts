@@ -22,11 +22,10 @@ const TIE_MS = 1e-6;
  * taken to be that at this utilisation.
  */
 const UTILISATION_MAX = 0.99;
-/**
- * A step's wait at a node, in units of one step's time: `OWN_STEP` at an idle node, plus
- * `STEP_AHEAD` for each request ahead of it. Both are fitted to the simulator.
- */
-const [OWN_STEP, STEP_AHEAD] = [0.5, 0.8];
+/** A step's wait at an idle node, in units of one step's time. It is fitted to the simulator. */
+const OWN_STEP = 0.5;
+/** The further wait for each request ahead in the queue, in the same units, and fitted as well. */
+const STEP_AHEAD = 0.8;
 
 /** The cluster and the failure to predict for. Every key must still have a running owner. */
 export interface Situation {
@@ -80,7 +79,8 @@ export function predictor(
   const fresh = new Uint32Array(n * n);
   for (let trial = 0; trial < TRIALS; trial++) {
     const replicas = paths.replicasOfKey();
-    const [written, read] = [paths.trips(replicas, "W", "A"), paths.trips(replicas, "R", "S")];
+    const written = paths.trips(replicas, "W", "A");
+    const read = paths.trips(replicas, "R", "S");
     written.forEach(({ endsMs }, w) => puts[w]?.push(endsMs));
     // `neededMs` is how long after the put's start a get must begin, so that one of its first R
     // replicas has the put.
@@ -158,10 +158,12 @@ class Paths {
     const coordinator = owners.includes(asked) ? asked : owners[0] as number;
     const forwardMs = this.delayMs("other", asked, coordinator);
     const returnMs = this.delayMs("other", coordinator, asked);
-    const [atAsked, atCoordinator] = [asked === coordinator ? 0 : this.waitMs(), this.waitMs()];
+    const atAsked = asked === coordinator ? 0 : this.waitMs();
+    const atCoordinator = this.waitMs();
     // A replica takes one step to accept a request, one to load the record, and for a put one to
     // store it. The coordinator sends a put on after its load, and a get at once.
-    const [steps, stepsToSend] = there === "W" ? [3, 2] : [2, 1];
+    const steps = there === "W" ? 3 : 2;
+    const stepsToSend = steps - 1;
     const sentMs = atAsked + forwardMs + stepsToSend * atCoordinator;
     return all.map((node) => {
       const waitMs = node === coordinator ? 0 : this.waitMs();

@@ -59,7 +59,8 @@ export function loadOf({ nodes, n }: Size, failure: Failure, question: Question)
 export function loadAfterRemoval(size: Size, question: Question): Load | null {
   const { nodes, n } = size;
   const { zones } = question;
-  const [mates, left] = [nodes / zones - 1, nodes - 1];
+  const mates = nodes / zones - 1;
+  const left = nodes - 1;
   const share = Math.min(1, Math.floor(n / zones) / mates + n % zones / left);
   const skew = share / Math.min(1, n / left);
   if (mates === 0 || !(skew > 1 + 1e-9)) return null;

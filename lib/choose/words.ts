@@ -100,7 +100,6 @@ export function partsFor(advice: Advice): SummaryPart[] {
 
 function costs(best: Candidate, { predict, question }: Advice): SummaryPart {
   const { survive, p99Ms } = question;
-  const { n, r, w, sloppy } = best;
   const row = (failure: Failure): Row => {
     const predicted = predict(best, failure);
     const load = loadOf(best, failure, question);
@@ -118,12 +117,8 @@ function costs(best: Candidate, { predict, question }: Advice): SummaryPart {
   const during: Prediction = predict(best, survive);
   const removed = survive === "none" ? null : loadAfterRemoval(best, question);
   const notes = [
-    r + w <= n
-      ? "Reads and writes need not overlap, so reads can be stale."
-      : sloppy
-      ? "Reads overlap writes unless stand-ins take over, as in a partition."
-      : "Every read sees every acknowledged write; a node that is cut off cannot serve requests.",
-    ...w === 1 ? ["With W=1, one lost disk loses the writes that only it has stored."] : [],
+    overlapSentence(best),
+    ...best.w === 1 ? ["With W=1, one lost disk loses the writes that only it has stored."] : [],
     ...best.grown ? ["Fewer nodes would carry the load, but their queues miss the p99."] : [],
     ...removed === null ? [] : [
       `If a lost node is removed and not replaced, the others of its zone use ${
@@ -138,6 +133,12 @@ function costs(best: Candidate, { predict, question }: Advice): SummaryPart {
   return { title: "What it costs", text: notes.join(" "), rows };
 }
 
+function overlapSentence({ n, r, w, sloppy }: Shape): string {
+  if (r + w <= n) return "Reads and writes need not overlap, so reads can be stale.";
+  if (sloppy) return "Reads overlap writes unless stand-ins take over, as in a partition.";
+  return "Every read sees every acknowledged write; a node that is cut off cannot serve requests.";
+}
+
 function missOf(target: Target, candidate: Candidate, { question }: Advice): string {
   const { survive, zones, fresh, p99Ms } = question;
   switch (target) {
@@ -146,11 +147,10 @@ function missOf(target: Target, candidate: Candidate, { question }: Advice): str
     case "p99":
       return `a p99 of ${formatSpan(Number(p99Ms))}`;
     case "fresh":
-      return candidate.calm.fresh < fresh
-        ? `${percent(fresh)} fresh reads`
-        : `${percent(fresh)} fresh reads: ${
-          fresh < 1 ? "too few trials to be sure" : "no guarantee"
-        }`;
+      if (candidate.calm.fresh < fresh) return `${percent(fresh)} fresh reads`;
+      return `${percent(fresh)} fresh reads: ${
+        fresh < 1 ? "too few trials to be sure" : "no guarantee"
+      }`;
     case "survive": {
       const loses = harmOf(candidate, survive, zones) === "loses";
       const stops = `cannot serve requests${candidate.sloppy ? " once no stand-in can help" : ""}`;
@@ -178,11 +178,7 @@ function wayOut(target: Target, candidate: Candidate, question: Question): strin
 
 export function assumptionsFor({ question }: Advice): string[] {
   const { rate, puts, routing, nodeRate, nodeKeys, zones, zoneLatency, survive } = question;
-  const between = zones === 1
-    ? zoneLatency === "" ? "" : " There is one zone, so the latency between zones is not used."
-    : zoneLatency === ""
-    ? " The zones have equally many nodes, and are as near as the nodes of one zone."
-    : " The zones have equally many nodes.";
+  const between = zonesAssumption(zones, zoneLatency);
   return [
     `A node sustains ${formatCount(nodeRate)} requests a second and ${
       plural(nodeKeys, "key")
@@ -215,7 +211,21 @@ export function assumptionsFor({ question }: Advice): string[] {
  * `puts`.
  */
 function workloadFor(puts: number): string {
-  return puts === 0 ? "gets" : puts <= 0.05 ? "B" : puts <= 0.5 ? "A" : "puts";
+  if (puts === 0) return "gets";
+  if (puts <= 0.05) return "B";
+  return puts <= 0.5 ? "A" : "puts";
+}
+
+/** Returns the sentence on what is assumed about zones, with a leading space, or "" if nothing is. */
+function zonesAssumption(zones: number, zoneLatency: string): string {
+  if (zones === 1) {
+    return zoneLatency === ""
+      ? ""
+      : " There is one zone, so the latency between zones is not used.";
+  }
+  return zoneLatency === ""
+    ? " The zones have equally many nodes, and are as near as the nodes of one zone."
+    : " The zones have equally many nodes.";
 }
 
 function percent(share: number): string {

@@ -358,7 +358,8 @@ export function rounded(value: number | null, digits = 4): number | null {
 }
 
 export function relativeError(measured: number, expected: number): number {
-  return expected === 0 ? (measured === 0 ? 0 : Infinity) : Math.abs(measured / expected - 1);
+  if (expected === 0) return measured === 0 ? 0 : Infinity;
+  return Math.abs(measured / expected - 1);
 }
 
 /** Returns a check that passes if `measured` is at most `most`. */

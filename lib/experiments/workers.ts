@@ -130,7 +130,8 @@ async function spreadRuns(
 ): Promise<PointResult> {
   const shares = new Array<number>(count).fill(0);
   const measured: unknown[] = [];
-  let [left, runsMs] = [count, 0];
+  let left = count;
+  let runsMs = 0;
   let first: Promise<RunResult> | undefined;
   const measure = async (worker: PointCalls, run: number): Promise<PointResult | null> => {
     const onShare: OnProgress = (share) => {
@@ -138,15 +139,17 @@ async function spreadRuns(
       onProgress(shares.reduce((sum, each) => sum + each) / count);
     };
     const asked = new Promise<RunResult>((resolve, reject) => {
-      const askFirst = (): void =>
-        void first?.then(({ data }) => worker.giveFirst(data)).catch(reject);
+      const askFirst = (): void => {
+        first?.then(({ data }) => worker.giveFirst(data)).catch(reject);
+      };
       worker.run(index, run, onShare, askFirst).then(resolve, reject);
     });
     first ??= asked;
     const { data, durationMs } = await asked;
     measured[run] = data;
     runsMs += durationMs;
-    if (--left === 0) return await worker.point(index, onProgress, measured);
+    left--;
+    if (left === 0) return await worker.point(index, onProgress, measured);
     onShare(1);
     return null;
   };

@@ -24,7 +24,8 @@ export const SURE = 3.29;
 export function shareOf(count: number, total: number, z: number = USUAL): Estimate {
   const middle = (count + z * z / 2) / (total + z * z);
   const half = z * Math.sqrt(count * (total - count) / total + z * z / 4) / (total + z * z);
-  const [low, high] = [count === 0 ? 0 : middle - half, count === total ? 1 : middle + half];
+  const low = count === 0 ? 0 : middle - half;
+  const high = count === total ? 1 : middle + half;
   return { measured: count / total, low, high };
 }
 
@@ -50,7 +51,8 @@ export function chanceOfDifference(lower: Estimate, higher: Estimate, runs: numb
   const freedom = 2 * (runs - 1);
   // For even degrees of freedom, Student's distribution is a finite series in this angle.
   const angle = Math.atan2(higher.measured - lower.measured, error * Math.sqrt(freedom));
-  let [sum, term] = [0, Math.sin(angle)];
+  let sum = 0;
+  let term = Math.sin(angle);
   for (let i = 2; i <= freedom; i += 2) {
     sum += term;
     term *= Math.cos(angle) ** 2 * (i - 1) / i;
@@ -100,7 +102,7 @@ export function upperEnd(measured: number, half: number, lumpMin: number = 0): n
  */
 export function quantileOf(samples: readonly number[], share: number, z: number = USUAL): Estimate {
   const sorted = Float64Array.from(samples).sort();
-  const { length } = sorted;
+  const length = sorted.length;
   const half = z * Math.sqrt(length * share * (1 - share));
   const at = (rank: number) => sorted[Math.min(length, Math.max(1, Math.ceil(rank))) - 1] ?? NaN;
   const rank = length * share;
@@ -126,11 +128,10 @@ export function latencyOfSamples(
   return [meanOf(samplesMs, z), quantileOf(samplesMs, 0.99, z)];
 }
 
-/**
- * The number of batches into which a run is cut, and Student's t for their nine degrees of freedom
- * at 99.9%.
- */
-const [BATCHES, T_SURE] = [10, 4.78];
+/** The number of consecutive batches into which a run's samples are cut. */
+const BATCHES = 10;
+/** Student's t at 99.9% for the nine degrees of freedom that ten batches have. */
+const T_SURE = 4.78;
 
 /**
  * Returns the mean and the 99th percentile of one run's latencies, with 99.9% intervals. The

@@ -26,7 +26,7 @@ export function textIn(bytes: Uint8Array): string | null {
 
 /** Concatenates the pieces into a new array, whose buffer holds nothing else. */
 export function joinedBytes(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
+  const whole = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
   let at = 0;
   for (const piece of pieces) {
     whole.set(piece, at);

@@ -63,8 +63,14 @@ const KNOWN_NAMES_MAX = 1_000;
  */
 const SHARED_CHARACTERS_MAX = 3;
 
-const [QUOTE, BACKSLASH, COMMA, COLON] = [0x22, 0x5c, 0x2c, 0x3a];
-const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const OPEN_LIST = 0x5b;
+const CLOSE_LIST = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
 
 /**
  * The error for a JSON text that would take too much memory to parse. Its message continues a
@@ -81,15 +87,20 @@ export function screenedJson(text: string, form: JsonForm): string {
   const bytesMax = SPARE_BYTES + form.bytesPerCharacter * text.length;
   // The parser keeps the values of open lists and objects on a stack, which never shrinks.
   const unfinishedAtOpening: number[] = [];
-  let [bytes, unfinished, unfinishedPeak] = [0, 0, 0];
+  let bytes = 0;
+  let unfinished = 0;
+  let unfinishedPeak = 0;
   const names = new Set<string>();
-  let [stringStart, stringEnd] = [0, 0];
-  let [emptied, copiedUpTo] = ["", 0];
+  let stringStart = 0;
+  let stringEnd = 0;
+  let emptied = "";
+  let copiedUpTo = 0;
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
     if (code === QUOTE) {
       stringStart = at + 1;
-      at = stringEnd = endOfString(text, at);
+      stringEnd = endOfString(text, at);
+      at = stringEnd;
       if (stringEnd - stringStart > SHARED_CHARACTERS_MAX) bytes += BYTES.string;
     } else if (code === COLON) {
       const name = text.slice(stringStart, stringEnd);
@@ -100,7 +111,8 @@ export function screenedJson(text: string, form: JsonForm): string {
       stringStart = stringEnd;
     } else if (code === COMMA) {
       bytes += BYTES.value;
-      unfinishedPeak = Math.max(unfinishedPeak, ++unfinished);
+      unfinished++;
+      unfinishedPeak = Math.max(unfinishedPeak, unfinished);
     } else if (code === OPEN_LIST || code === OPEN_OBJECT) {
       bytes += BYTES.container + BYTES.value;
       if (form.isFlat === true && unfinishedAtOpening.length === 1) {
@@ -108,7 +120,8 @@ export function screenedJson(text: string, form: JsonForm): string {
         // right.
         const end = endOfContainer(text, at);
         emptied += text.slice(copiedUpTo, at + 1) + " ".repeat(end - at - 1);
-        at = copiedUpTo = end;
+        copiedUpTo = end;
+        at = end;
       } else if (unfinishedAtOpening.push(unfinished) > DEPTH_MAX) {
         throw new JsonStructureError(`must be nested at most ${DEPTH_MAX} deep: it is deeper`);
       }

@@ -6,10 +6,13 @@ type Rows = readonly (readonly string[])[];
 export function paddedCells(rows: Rows, isRight?: (column: number) => boolean): string[][] {
   const widths: number[] = [];
   for (const row of rows) {
-    row.forEach((cell, i) => widths[i] = Math.max(widths[i] ?? 0, cell.length));
+    for (const [i, cell] of row.entries()) widths[i] = Math.max(widths[i] ?? 0, cell.length);
   }
   return rows.map((row) =>
-    widths.map((width, i) => (row[i] ?? "")[isRight?.(i) ? "padStart" : "padEnd"](width))
+    widths.map((width, i) => {
+      const cell = row[i] ?? "";
+      return isRight?.(i) ? cell.padStart(width) : cell.padEnd(width);
+    })
   );
 }
 

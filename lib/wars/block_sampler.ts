@@ -88,7 +88,10 @@ interface Cuts {
 function cutsOf(terms: readonly Term[]): Cuts {
   const total = terms.reduce((sum, { weight }) => sum + weight, 0);
   let sum = 0;
-  const ends = terms.map(({ weight }) => Math.round((sum += weight) / total * WORDS / 2));
+  const ends = terms.map(({ weight }) => {
+    sum += weight;
+    return Math.round(sum / total * WORDS / 2);
+  });
   const from = Float64Array.from(ends, (_, i) => 2 * (ends[i - 1] ?? 0));
   return {
     upTo: Int32Array.from(ends.slice(0, -1), (end) => Math.min(end, WORDS / 2 - 1)),

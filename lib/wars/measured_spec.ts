@@ -31,7 +31,8 @@ function distributionSpec({ shape, spec }: Distribution): string {
   const cuts = CUTS.map((share) => Number(quantile(sorted, share).toPrecision(DIGITS)));
   const pieces: { weight: number; low: number; high: number }[] = [];
   for (const [i, share] of CUTS.entries()) {
-    const [low, high] = [cuts[i - 1], cuts[i]];
+    const low = cuts[i - 1];
+    const high = cuts[i];
     if (low === undefined || high === undefined) continue;
     const weight = share - (CUTS[i - 1] as number);
     const last = pieces.at(-1);

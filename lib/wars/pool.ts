@@ -47,7 +47,8 @@ export async function runWarsOnWorkers(
   requireWhole("trials", trials, 1, TRIALS_MAX);
   requireWhole("workers", options.workers, 1, 1_024);
   const blocks = Math.ceil(trials / BLOCK_TRIALS);
-  let [next, done] = [0, 0];
+  let next = 0;
+  let done = 0;
   const runBlocks = async ({ calls }: Connection<WarsWorker>): Promise<void> => {
     while (next < blocks && !options.signal?.aborted) {
       const index = next++;

@@ -142,10 +142,11 @@ export const ANTI_ENTROPY_COST = defineExperiment({
     const begunMs = cluster.nowMs;
     const names = Array.from({ length: missed }, (_, i) => `key-${keys - missed + i}`);
     const isEqual = () => names.every((key) => areEqual(holdingsOf(simulation, key)));
-    do cluster.runFor(LOOK_MS); while (
-      cluster.nowMs < begunMs + IDLE_MS && missed === 0 ||
-      (!isEqual() && cluster.nowMs < begunMs + GIVE_UP_MS)
-    );
+    const shouldWait = (): boolean => {
+      if (missed === 0) return cluster.nowMs < begunMs + IDLE_MS;
+      return !isEqual() && cluster.nowMs < begunMs + GIVE_UP_MS;
+    };
+    do cluster.runFor(LOOK_MS); while (shouldWait());
     if (!isEqual()) throw new Error(`${missed} of ${keys} keys did not become equal`);
     simulation.tracer = null;
     const record = JSON.stringify(simulation.machine(0).disk.peek("key-0")).length;
@@ -174,10 +175,12 @@ export const ANTI_ENTROPY_COST = defineExperiment({
       const row = rows.find((row) => row.held === held && row.differing === differing);
       return row === undefined ? null : numberIn(row, "bytes");
     };
-    const [few, many] = [Math.min(...values.held), Math.max(...values.held)];
+    const few = Math.min(...values.held);
+    const many = Math.max(...values.held);
     const checks: Check[] = [];
     for (const differing of values.differing) {
-      const [small, large] = [bytes(few, differing), bytes(many, differing)];
+      const small = bytes(few, differing);
+      const large = bytes(many, differing);
       if (small === null || large === null || few === many) continue;
       if (differing === 0 || differing > few / 8) continue;
       checks.push(checkAtMost(
@@ -197,7 +200,8 @@ export const ANTI_ENTROPY_COST = defineExperiment({
       const name = "branches compared for each differing key, at most";
       checks.push(checkAtMost(name, Math.max(...walked), COMPARISONS * DEPTH_MAX));
     }
-    const [one, most] = [bytes(many, 1), bytes(many, Math.max(...values.differing))];
+    const one = bytes(many, 1);
+    const most = bytes(many, Math.max(...values.differing));
     if (one !== null && most !== null && one !== most) {
       checks.push(
         checkThat("more differing keys cost more", most > one, `${one} → ${most} bytes`, "more"),

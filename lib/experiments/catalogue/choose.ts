@@ -100,7 +100,9 @@ export const CHOOSE = defineExperiment({
       p99.every((row) => "served" in row) ? p99 : rows.filter(({ figure }) => figure === "refused")
         .map((row) => ({ ...row, served: 100 * (1 - Number(row.measured)) })),
   }],
-  validate: (question) => void latencyOf(question),
+  validate(question) {
+    latencyOf(question);
+  },
   points: (_, engine) => engine === "live" ? [0] : [0, 1, 2],
   workMs(engine, question) {
     const advice = adviceFor(question);
@@ -192,7 +194,8 @@ function predictionFor(
   const figures = Object.entries(all[0] ?? {}).map(([name, { measured }]) => {
     const ends = all.flatMap((each) => [each[name]?.low ?? NaN, each[name]?.high ?? NaN]);
     const slack = name.endsWith("Ms") ? 1_000 * STEPS_ERROR / stepsPerSecondOf(question) : 0;
-    const [low, high] = [Math.max(0, Math.min(...ends) - slack), Math.max(...ends) + slack];
+    const low = Math.max(0, Math.min(...ends) - slack);
+    const high = Math.max(...ends) + slack;
     return [name, { measured, low, high }];
   });
   return { ...Object.fromEntries(figures), refused: exactly(0), kept: exactly(1) };
@@ -204,7 +207,8 @@ function isTime({ figure }: Row): boolean {
 
 function shown(row: Row, column: string): string {
   const value = numberIn(row, column);
-  return Number.isNaN(value) ? "–" : isTime(row) ? formatMs(value) : formatShare(value);
+  if (Number.isNaN(value)) return "–";
+  return isTime(row) ? formatMs(value) : formatShare(value);
 }
 
 /**
@@ -212,17 +216,15 @@ function shown(row: Row, column: string): string {
  * absolute difference for a share.
  */
 function gapOf(row: Row): number {
-  const [predicted, measured] = [numberIn(row, "predicted"), numberIn(row, "measured")];
+  const predicted = numberIn(row, "predicted");
+  const measured = numberIn(row, "measured");
   return isTime(row) ? relativeError(measured, predicted) : Math.abs(measured - predicted);
 }
 
 function gapText(row: Row): string {
   const gap = 100 * gapOf(row);
-  return !Number.isFinite(gap)
-    ? "–"
-    : isTime(row)
-    ? `${gap.toFixed(0)}%`
-    : `${gap.toFixed(1)} points`;
+  if (!Number.isFinite(gap)) return "–";
+  return isTime(row) ? `${gap.toFixed(0)}%` : `${gap.toFixed(1)} points`;
 }
 
 /**
@@ -238,7 +240,8 @@ function checksOf(
   const named = (...names: string[]) =>
     rows.filter(({ figure, isBest }) => isBest && names.includes(`${figure}`));
   const inCalm = (row: Row) => row.when === phaseOf("none");
-  const [low, high] = [(row: Row) => numberIn(row, "low"), (row: Row) => numberIn(row, "high")];
+  const low = (row: Row) => numberIn(row, "low");
+  const high = (row: Row) => numberIn(row, "high");
   const { far, W, remoteMs } = parseLegs(latencyOf(question));
   const hasTies = [W, far?.W].some((leg) => leg?.shape.kind === "constant");
   // Move the measured and the predicted value to the closest ends of their intervals, so that the
@@ -265,6 +268,11 @@ function checksOf(
   const isBrief = Math.max(W.mean() + remoteMs, far?.W.mean() ?? 0) < LIVE_MS_MIN / 2;
   const over = slowest.filter(isTelling).filter((row) => isOver(numberIn(row, "measured")));
   const [unsure] = over.some((row) => isOver(low(row))) ? [] : over;
+  const whyP99IsUnchecked = (): string => {
+    if (p99Ms === "") return "no p99 was asked for";
+    if (unsure === undefined) return tooShort;
+    return `${shown(unsure, "measured")} is above ${p99Ms} ms, but within the run's sampling error`;
+  };
   const check = (name: string, { about, holds, accepted, reason = "", isGap }: Claim) => {
     const failed = about.filter((row) => !holds(row));
     const size = isGap ? gapOf : high;
@@ -272,12 +280,7 @@ function checksOf(
     if (worst === undefined) {
       return { name, reason: isGap || named("refused").length > 0 ? reason : "no cluster fits" };
     }
-    const measured = isGap
-      ? `${gapText(worst)} between the intervals` +
-        (gapOf(worst) === 0
-          ? ""
-          : ` of ${FIGURES[`${worst.figure}`]} ${worst.when} with ${worst.cluster}`)
-      : shown(worst, "measured");
+    const measured = isGap ? describeGap(worst) : shown(worst, "measured");
     return checkThat(name, failed.length === 0, measured, accepted);
   };
   return [
@@ -302,11 +305,7 @@ function checksOf(
       about: unsure === undefined ? slowest.filter(isTelling) : [],
       holds: (row) => !isOver(numberIn(row, "measured")),
       accepted: `at most ${p99Ms} ms`,
-      reason: p99Ms === ""
-        ? "no p99 was asked for"
-        : unsure === undefined
-        ? tooShort
-        : `${shown(unsure, "measured")} is above ${p99Ms} ms, but within the run's sampling error`,
+      reason: whyP99IsUnchecked(),
     }),
     check("latencies are as predicted", {
       about: predicted.filter(isTime).filter(isTelling),
@@ -329,6 +328,12 @@ function checksOf(
   ];
 }
 
+function describeGap(row: Row): string {
+  const gap = `${gapText(row)} between the intervals`;
+  if (gapOf(row) === 0) return gap;
+  return `${gap} of ${FIGURES[`${row.figure}`]} ${row.when} with ${row.cluster}`;
+}
+
 interface Claim {
   readonly about: readonly Row[];
   readonly holds: (row: Row) => boolean;
@@ -346,7 +351,8 @@ function findingOf(rows: readonly Row[]): string {
   const own = rows.filter(({ isBest }) => isBest);
   const last = (name: string) => own.findLast(({ figure }) => figure === name) as Row;
   if (own.length === 0) return "";
-  const [refused, kept] = [last("refused"), last("kept")];
+  const refused = last("refused");
+  const kept = last("kept");
   const slowest = [last("getP99Ms"), last("putP99Ms")].filter(Boolean);
   const p99 = Math.max(...slowest.map((row) => numberIn(row, "measured")));
   const engine = refused.engine === "live" ? "On real processes" : "In the simulator";

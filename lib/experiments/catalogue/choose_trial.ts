@@ -158,7 +158,8 @@ export function figuresOf(
       : startedFrom(atMs + (engine === "live" ? LIVE.killMs : 0));
     const timesOf = (kind: string): [Estimate, Estimate] =>
       latencyOfRun(counted.filter((each) => each.kind === kind && !hasError(each)).map(tookMs));
-    const [[getMeanMs, getP99Ms], [putMeanMs, putP99Ms]] = [timesOf("get"), timesOf("put")];
+    const [getMeanMs, getP99Ms] = timesOf("get");
+    const [putMeanMs, putP99Ms] = timesOf("put");
     const readBacks = counted.filter((get) => {
       const put = putsOf.get(get.key);
       if (get.kind !== "get" || get.outcome !== "ok" || put === undefined) return false;

@@ -149,7 +149,8 @@ export const COORDINATION = defineExperiment({
       // The client also waits for the two hops through the load balancer.
       ...(isServer ? { extraMs: () => balancer.sample(hops) + balancer.sample(hops) } : {}),
     });
-    const [get, put] = [load.tally("get"), load.tally("put")];
+    const get = load.tally("get");
+    const put = load.tally("put");
     const row: Row = {
       coordination,
       readP999: rounded(get.latency.percentileMs(99.9)),
@@ -170,7 +171,8 @@ export const COORDINATION = defineExperiment({
   checks({ rows }) {
     const [server, client] = KINDS.map((kind) => rows.find((row) => row.coordination === kind));
     const faster = FIGURES.map((figure): Check => {
-      const [slow, quick] = [numberIn(server, figure), numberIn(client, figure)];
+      const slow = numberIn(server, figure);
+      const quick = numberIn(client, figure);
       const published = (kind: string) =>
         numberIn(PUBLISHED.find((row) => row.coordination === kind), figure);
       return checkThat(

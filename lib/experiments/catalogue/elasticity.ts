@@ -307,7 +307,8 @@ function summary(rows: readonly Row[]): SummaryPart[] {
   };
   if (policies.length < POLICIES.length) return [means];
   const against = (other: PolicyName, name: string) => {
-    const [ours, theirs] = [mean(of("predictive", name)), mean(of(other, name))];
+    const ours = mean(of("predictive", name));
+    const theirs = mean(of(other, name));
     if (theirs === 0) return ours === 0 ? "none with either" : `more: ${other} has none`;
     const percent = Math.round(1000 * (ours / theirs - 1)) / 10;
     return `${Math.abs(percent)}% ${percent > 0 ? "more" : "fewer"}`;

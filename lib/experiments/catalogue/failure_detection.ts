@@ -185,7 +185,8 @@ export const FAILURE_DETECTION = defineExperiment({
         line.reduce((sum, row) => sum + numberIn(row, "unnoticed"), 0),
         0,
       );
-      const [first, last] = [line[0], line.at(-1)];
+      const first = line[0];
+      const last = line.at(-1);
       if (first === undefined || last === undefined || first === last) return [unnoticed];
       const soonMs = numberIn(first, "detectMs");
       const lateMs = numberIn(last, "detectMs");

@@ -163,9 +163,11 @@ export const FAILURE_RATE: Experiment = defineExperiment({
   },
   checks({ rows, values }) {
     const byRate = rows.toSorted((a, b) => numberIn(a, "rate") - numberIn(b, "rate"));
-    const [first, last] = [byRate[0], byRate.at(-1)];
+    const first = byRate[0];
+    const last = byRate.at(-1);
     const ends = (column: string) => [numberIn(first, column), numberIn(last, column)] as const;
-    const [[lowest, highest], [calm, busy]] = [ends("rate"), ends("p99")];
+    const [lowest, highest] = ends("rate");
+    const [calm, busy] = ends("p99");
     const [most, fewest] = ends("acknowledged");
     const checks = lowest === 0
       ? [checkAtLeast("share of puts acknowledged without failures", most, 1)]

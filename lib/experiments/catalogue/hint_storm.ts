@@ -179,7 +179,8 @@ export const HINT_STORM = defineExperiment({
   },
   checks({ rows, values }) {
     const byCap = rows.toSorted((a, b) => numberIn(a, "cap") - numberIn(b, "cap"));
-    const [small, large] = [byCap[0], byCap.at(-1)];
+    const small = byCap[0];
+    const large = byCap.at(-1);
     const missing = rows.reduce(
       (sum, row) => sum + numberIn(row, "hints") - numberIn(row, "delivered"),
       0,
@@ -193,8 +194,10 @@ export const HINT_STORM = defineExperiment({
       checkAtMost("hints not delivered", missing, 0),
     ];
     if (small === undefined || large === undefined || small === large) return checks;
-    const [slow, fast] = [numberIn(small, "drainMs"), numberIn(large, "drainMs")];
-    const [calm, busy] = [numberIn(small, "getP99"), numberIn(large, "getP99")];
+    const slow = numberIn(small, "drainMs");
+    const fast = numberIn(large, "drainMs");
+    const calm = numberIn(small, "getP99");
+    const busy = numberIn(large, "getP99");
     const caps = `cap ${small.cap} → ${large.cap}`;
     checks.push(
       checkThat(`time to deliver, ${caps}`, fast < slow, `${slow} → ${fast} ms`, "shorter"),

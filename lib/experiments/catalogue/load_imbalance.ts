@@ -40,6 +40,11 @@ const WINDOW_MS = 1_800_000;
 const EXTREMES = 6;
 const KEYS = 1_000_000;
 const RING = { partitions: 4_096, tokens: 32 } as const;
+/** The parameter of the ring that each kind of partitioning ignores, if any. */
+const UNUSED_PARAMETER: Readonly<Record<string, keyof typeof RING>> = {
+  "equal-partitions": "tokens",
+  "random-tokens": "partitions",
+};
 /**
  * Parameters that were fitted so that the mean imbalance over many rings is near the paper's two
  * figures, 20% and 10%.
@@ -230,16 +235,11 @@ export const LOAD_IMBALANCE = defineExperiment({
       `${low?.imbalance}% and ${high?.imbalance}% with ${keys} keys`
     );
     const { partitioning, nodes, threshold } = values;
-    const unused = partitioning === "equal-partitions"
-      ? "tokens"
-      : partitioning === "random-tokens"
-      ? "partitions"
-      : null;
-    const note = unused === null || values[unused] === RING[unused]
+    const unused = UNUSED_PARAMETER[partitioning];
+    const note = unused === undefined || values[unused] === RING[unused]
       ? ""
-      : ` ${unused}=${
-        values[unused]
-      } had no effect, because the ring ${partitioning} does not use it: set partitioning too.`;
+      : ` ${unused}=${values[unused]} had no effect, ` +
+        `because the ring ${partitioning} does not use it: set partitioning too.`;
     return `At low and at high load, the share of the ${nodes} nodes that are more than ${threshold}% off the mean load is ${
       shares.join("; ")
     }. The Dynamo paper reports 20% and 10%; here, the ring alone puts ${
@@ -299,7 +299,8 @@ export const LOAD_IMBALANCE = defineExperiment({
       const noise = 200 / Math.sqrt(EXTREMES * nodes);
       const varies = 2 * of("low", "requests") < of("high", "requests");
       if (keys !== "zipfian" && varies && expected("low") - expected("high") > noise) {
-        const [low, high] = [of("low", "imbalance"), of("high", "imbalance")];
+        const low = of("low", "imbalance");
+        const high = of("high", "imbalance");
         checks.push(checkThat(
           `${keys}: more nodes are out of balance at low load (the direction only)`,
           low > high,

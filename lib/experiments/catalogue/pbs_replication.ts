@@ -93,7 +93,8 @@ export const PBS_REPLICATION = defineExperiment({
       const trend = trendChecks(name, shares, "never rises", slack);
       // A real fall is required only for LNKD-DISK and WAN. With the other profiles nearly every
       // read is fresh, whatever N is.
-      const [few, many] = [Math.min(...values.replicas), Math.max(...values.replicas)];
+      const few = Math.min(...values.replicas);
+      const many = Math.max(...values.replicas);
       if (!["LNKD-DISK", "WAN"].includes(profile) || few > 3 || many < 2 * few) return trend;
       const fall = (shares[0] as number) - (shares.at(-1) as number);
       return [...trend, checkAtLeast(`${profile}: fall of that share`, fall, rounded(slack, 2))];

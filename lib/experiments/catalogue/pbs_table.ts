@@ -20,14 +20,13 @@ import { allQuorums, WARS_COORDINATORS, WARS_N_MAX } from "../../wars/wars.ts";
 import { TRIALS_BOUNDS, warsTrials } from "./wars_trials.ts";
 
 const published = pbs["pbs-table"];
-const [profile, r, w, readP999, writeP999] = [0, 1, 2, 3, 4] as const;
 
 const REFERENCE_ROWS: readonly Row[] = published.rows.map((row) => ({
-  profile: row[profile] as string,
-  R: row[r] as number,
-  W: row[w] as number,
-  readP999: row[readP999] as number,
-  writeP999: row[writeP999] as number,
+  profile: row[0] as string,
+  R: row[1] as number,
+  W: row[2] as number,
+  readP999: row[3] as number,
+  writeP999: row[4] as number,
   // The paper's t-visibility comes from its own estimator, which first_crossing.ts describes.
   tVisibilityFirstCrossing: row[5] as number,
 }));

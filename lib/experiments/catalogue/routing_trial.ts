@@ -86,7 +86,9 @@ export class RoutingTrial {
       simulation.inject({ kind: "slow-node", atMs: 0, forMs: FOREVER_MS, node, stepMs });
     }
     simulation.tracer = {
-      stepped: (node) => void this.steps.set(node, (this.steps.get(node) ?? 0) + 1),
+      stepped: (node) => {
+        this.steps.set(node, (this.steps.get(node) ?? 0) + 1);
+      },
     };
     // The URL of a simulated node is simply its id.
     const members = ids.map((id) => ({ id, url: id, weight: 1 }));

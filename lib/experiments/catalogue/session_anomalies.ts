@@ -154,11 +154,10 @@ export const SESSION_ANOMALIES = defineExperiment({
   },
   answer(all) {
     const rows = all.filter(({ failures, outages }) => failures === "none" || outages !== 0);
-    const early = rows.length === all.length
+    const tooShort = all.length - rows.length;
+    const early = tooShort === 0
       ? ""
-      : `${
-        all.length - rows.length
-      } of ${all.length} runs ended before their first failure, and need more operations. `;
+      : `${tooShort} of ${all.length} runs ended before their first failure, and need more operations. `;
     if (rows.length === 0) return early.trim();
     const nameOf = (row: Row) => `${row.quorum} ${row.quorums}`;
     const sentences = [...Map.groupBy(rows, ({ failures }) => failures === "none")].map(
@@ -169,24 +168,21 @@ export const SESSION_ANOMALIES = defineExperiment({
           return `up to ${row[column]}% of gets (${isCalm ? row.quorums : nameOf(row)})`;
         };
         const kinds = [...new Set(own.map(({ failures }) => failures))].join(" or ");
-        return `${
-          isCalm ? "Without failures" : `With ${kinds}`
-        }, a session misses its own write in ${
-          worst("missedOwn")
-        }, and goes back to an older version in ${worst("backwards")}.`;
+        const condition = isCalm ? "Without failures" : `With ${kinds}`;
+        return `${condition}, a session misses its own write in ${worst("missedOwn")}, ` +
+          `and goes back to an older version in ${worst("backwards")}.`;
       },
     );
     const safe = [...Map.groupBy(rows, nameOf)].filter(([, own]) =>
       own.every(({ missedOwn }) => missedOwn === 0)
     );
     const served = safe.flatMap(([, own]) => own.map((row) => numberIn(row, "served")));
-    return `${early}${sentences.join(" ")} ${
-      safe.length === 0
-        ? "No setting was seen to always read its own writes."
-        : `No own write was missed with ${listed(safe.map(([name]) => name))}, which served ${
-          percentRange(...served)
-        } of the requests.`
-    }`;
+    const safeNames = listed(safe.map(([name]) => name));
+    const conclusion = safe.length === 0
+      ? "No setting was seen to always read its own writes."
+      : `No own write was missed with ${safeNames}, ` +
+        `which served ${percentRange(...served)} of the requests.`;
+    return `${early}${sentences.join(" ")} ${conclusion}`;
   },
   summary: (rows) =>
     [...Map.groupBy(rows, ({ failures }) => failures)].map(([failures, group]) => ({
@@ -286,7 +282,9 @@ function runSessions(
   }
   function* writer(key: string, own: SeededRandom): Steps<void> {
     let context: ReadDone["context"] = null;
-    for (let turn = 1, node; (node = yield* nextNode(own)) !== undefined; turn++) {
+    for (let turn = 1;; turn++) {
+      const node = yield* nextNode(own);
+      if (node === undefined) return;
       if (turn % 2 === 1) {
         const { outcome } = yield* cluster.put(node, key, btoa(`${turn}`), { context });
         if (outcome !== "ok") continue;
@@ -307,7 +305,9 @@ function runSessions(
   }
   function* reader(key: string, own: SeededRandom): Steps<void> {
     let previous: number | undefined;
-    for (let node; (node = yield* nextNode(own)) !== undefined;) {
+    for (;;) {
+      const node = yield* nextNode(own);
+      if (node === undefined) return;
       const written = acknowledged.get(key) ?? 0;
       const read = yield* cluster.get(node, key);
       if (read.outcome !== "ok") continue;

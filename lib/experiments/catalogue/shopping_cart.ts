@@ -264,7 +264,8 @@ function judge(
   const certain = changes.filter(({ item }) => !unknown.some((other) => other.item === item));
   const itemsOf = (kind: Change["kind"]) =>
     new Set(certain.filter((change) => change.kind === kind).map(({ item }) => item));
-  const [added, removed] = [itemsOf("add"), itemsOf("remove")];
+  const added = itemsOf("add");
+  const removed = itemsOf("remove");
   const itemsLost = [...added].filter((item) => !removed.has(item) && !cart.includes(item)).length;
   const itemsBack = cart.filter((item) => removed.has(item)).length;
   return {

@@ -171,7 +171,8 @@ export const ZONE_LOSS = defineExperiment({
  * take four messages, which must leave half the timeout for waiting on dead nodes.
  */
 function isTimely(latency: string): boolean {
-  const [legs, random] = [parseLegs(latency), SeededRandom.from("timely")];
+  const legs = parseLegs(latency);
+  const random = SeededRandom.from("timely");
   const delays = MESSAGE_LEGS.flatMap((leg) =>
     Array.from({ length: 1_000 }, () => legDelayMs(legs, leg, random, false))
   );

@@ -51,7 +51,8 @@ export class SimulatedRecovery {
   end(): Timing {
     const { timer, run: { simulation, driver } } = this;
     if (timer.advance(simulation.now, driver.healedAt)) {
-      const copy = this.run = this.run.clone();
+      const copy = this.run.clone();
+      this.run = copy;
       copy.driver.holdsReads = true;
       while (timer.result === null && copy.driver.phase === "healing" && !copy.isDone) {
         this.lookIfDue();

@@ -26,7 +26,8 @@ export function readBound(fields: Fields, varied: readonly Varied[]): Bound {
   const where = fields.object("where");
   const cells = Object.fromEntries(
     where.names().map((name) => {
-      const [column, value] = [columnNamed(name, varied), where.raw(name)];
+      const column = columnNamed(name, varied);
+      const value = where.raw(name);
       if (!columns.includes(column)) {
         where.fail(name, `left out, as the columns are ${columns.join(", ")}`);
       }

@@ -110,11 +110,11 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     title: plot.text("title", /^.{1,100}$/s, "a text of at most 100 characters", Y_AXES[y].title),
     table,
     only,
-    from: table === "rows" ? only ?? table : only === undefined ? table : `${table}-${only}`,
+    from: seriesNameOf(table, only),
     mark: mark === "line" && !hasOrder ? "dot" : mark,
     x: table === "distribution" ? "ms" : x,
     y,
-    xLabel: table !== "rows" ? X_LABELS[table] : isFigure(x) ? FIGURES[x].label : labelOf(x),
+    xLabel: xLabelOf(table, x),
     yLabel: Y_AXES[y].label +
       (table === "time" && isFigure(y) && FIGURES[y].overTime === "rate" ? " a second" : ""),
     xScale,
@@ -130,6 +130,17 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
   };
   plot.refuseOthers();
   return { ...spec, ...qualifiersOf(spec, varied) };
+}
+
+/** Returns the name of the table that a plot draws, such as "rows", "get" or "time-put". */
+function seriesNameOf(table: OwnPlot["table"], only: Kind | undefined): string {
+  if (only === undefined) return table;
+  return table === "rows" ? only : `${table}-${only}`;
+}
+
+function xLabelOf(table: OwnPlot["table"], x: string): string {
+  if (table !== "rows") return X_LABELS[table];
+  return isFigure(x) ? FIGURES[x].label : labelOf(x);
 }
 
 /**
@@ -174,6 +185,7 @@ function longestOf(varied: readonly Varied[]): string | undefined {
 
 function scaleOf(numbers: readonly number[] | undefined): "linear" | "log" | "point" {
   if (numbers === undefined) return "point";
-  const [least, most] = [Math.min(...numbers), Math.max(...numbers)];
+  const least = Math.min(...numbers);
+  const most = Math.max(...numbers);
   return least > 0 && most / least >= LOG_SPAN ? "log" : "linear";
 }

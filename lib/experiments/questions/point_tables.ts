@@ -108,11 +108,15 @@ export class PointTables {
 function distributionOf(pool: Pools[Kind]): Row[] {
   const beyond = (within: number): number => pool.latency.count * rounded(100 - within) / 100;
   const isAllUnsure = hasTooFew(pool.row(), "p50");
+  const unreliableColumn = (within: number): string | null => {
+    if (isAllUnsure) return "ms";
+    return beyond(within) < BEYOND_MIN ? "slower" : null;
+  };
   const reached = PERCENTILES.filter((within) => pool.latency.count * (100 - within) >= 100);
   return reached.map((within) => ({
     ms: rounded(pool.latency.percentileMs(within)),
     within,
     slower: rounded(100 - within),
-    [TOO_FEW]: isAllUnsure ? "ms" : beyond(within) < BEYOND_MIN ? "slower" : null,
+    [TOO_FEW]: unreliableColumn(within),
   }));
 }

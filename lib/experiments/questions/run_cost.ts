@@ -88,7 +88,8 @@ export function mayEndSooner(scenario: Scenario, engine: Engine): boolean {
 }
 
 function timeMsWith(healingMs: number, scenario: Scenario, engine: Engine): number {
-  const { nodes: { length: nodes }, config, faults } = scenario;
+  const { config, faults } = scenario;
+  const nodes = scenario.nodes.length;
   const { operations, puts, keys, lastsMs } = loadOf(scenario);
   const calls = operations * (config.n + 1);
   const roundMs = 3 * config.timeoutMs;
@@ -100,8 +101,9 @@ function timeMsWith(healingMs: number, scenario: Scenario, engine: Engine): numb
   const restarts = faults.reduce((sum, { everyMs }) => sum + times(everyMs), 0);
   // A node's start, at which it begins to watch all its peers, costs about as much as a round of
   // gossip.
-  const rounds = Math.sign(config.gossipIntervalMs) *
-    (1 + restarts + gossipRoundsIn(lastsMs + healingMs, scenario));
+  const rounds = config.gossipIntervalMs > 0
+    ? 1 + restarts + gossipRoundsIn(lastsMs + healingMs, scenario)
+    : 0;
   const exchanges = nodes * times(config.antiEntropyIntervalMs);
   const rereads = healsItself(scenario) ? 0 : keys * healingMs / roundMs;
   return (nodes + restarts) * START_MS + (calls + exchanges + rereads) * CALL_MS +
@@ -132,10 +134,13 @@ function healingMsOf(scenario: Scenario, engine: Engine): number {
 }
 
 export function runMemory(scenario: Scenario): MemoryPart[] {
-  const { nodes: { length: nodes }, config, workload: { valueBytes } } = scenario;
+  const { config, workload: { valueBytes } } = scenario;
+  const nodes = scenario.nodes.length;
   const { operations, puts, keys, lastsMs } = loadOf(scenario);
-  const [gossips, isRecorded] = [config.gossipIntervalMs > 0, needsRecord(scenario)];
-  const [owners, records] = [Math.min(config.n, nodes), Math.min(keys, puts)];
+  const gossips = config.gossipIntervalMs > 0;
+  const isRecorded = needsRecord(scenario);
+  const owners = Math.min(config.n, nodes);
+  const records = Math.min(keys, puts);
   const rounds = gossipRoundsIn(lastsMs + healingMsOf(scenario, "simulated"), scenario);
   // The number of peers that a node has heard of triples with each round of gossip.
   const heard = Math.min(1, 3 ** rounds / nodes) * BYTES.heardPair +
@@ -219,10 +224,10 @@ export function loadOf(scenario: Scenario): Load {
     endWhenIdle ? Math.min(busyMs, durationMs) : durationMs;
   if (workload.kind === "script") {
     const lastUs = workload.operations.reduce((last, { atUs }) => Math.max(last, atUs), 0);
-    const { length } = workload.operations;
-    const puts = length * putShareOf(workload.operations.map(({ act }) => act));
+    const operations = workload.operations.length;
+    const puts = operations * putShareOf(workload.operations.map(({ act }) => act));
     const toMs = lastUs / 1_000;
-    return { operations: length, puts, keys: length, fromMs: 0, toMs, lastsMs: lasting(toMs) };
+    return { operations, puts, keys: operations, fromMs: 0, toMs, lastsMs: lasting(toMs) };
   }
   const { rate, trace, clients, think, preload, inserts = 0, startMs = 0, warmUpMs = 0 } = workload;
   // The time to send a value applies to the load only, because the bandwidth limit begins after the
@@ -273,7 +278,8 @@ function putShareOf(
   acts: typeof ACTS_WITH_VALUE,
   weights: Readonly<Record<string, number>> = {},
 ): number {
-  let [puts, operations] = [0, 0];
+  let puts = 0;
+  let operations = 0;
   for (const act of acts) {
     const weight = weights[act] ?? 1;
     if (ACTS_WITH_VALUE.includes(act)) puts += weight;

@@ -84,29 +84,28 @@ export function summaryTable({ plots, varied }: Definition, measured: Measured):
 export function answerSentence({ plots, varied }: Definition, measured: Measured): string {
   const figure = plottedFigures(plots)[0] as Figure;
   const { title, label } = FIGURES[figure];
-  const unit = label.startsWith("%") ? "%" : label.endsWith(", ms") ? " ms" : ` ${label}`;
+  const unit = unitSuffixOf(label);
   const valueOf = (row: Row): string => {
     const value = row[figure] as number;
     // Percentages are not rounded further, because 99.98% must not become 100%.
-    const digits = value >= 1_000 ? formatCount(value) : unit === "%" ? value : rounded(value, 3);
+    const shortened = unit === "%" ? value : rounded(value, 3);
+    const digits = value >= 1_000 ? formatCount(value) : shortened;
     return `${digits}${unit}${hasTooFew(row, figure) ? "†" : ""}`;
   };
   const rangeOf = (rows: readonly Row[]): string => {
     const sorted = rows.toSorted((a, b) => Number(a[figure]) - Number(b[figure]));
     const [low, high] = [sorted[0], sorted.at(-1)] as [Row, Row];
     const placed = (row: Row): string => {
-      const { length } = rows.filter((each) => each[figure] === row[figure]);
-      return `${valueOf(row)} (${placeOf(row, varied)}${
-        length > 1 ? `, and ${length - 1} more` : ""
-      })`;
+      const ties = rows.filter((each) => each[figure] === row[figure]).length - 1;
+      const more = ties > 0 ? `, and ${ties} more` : "";
+      return `${valueOf(row)} (${placeOf(row, varied)}${more})`;
     };
     if (varied.length === 0) return valueOf(low);
     if (rows.length === 1) return placed(low);
     if (low[figure] === high[figure]) return `${valueOf(low)} at ${rows.length} points`;
     const mayBeChance = Number(low[`${figure}High`] ?? NaN) >= Number(high[`${figure}Low`] ?? NaN);
-    return `from ${placed(low)} to ${placed(high)}${
-      mayBeChance ? ", with intervals that overlap" : ""
-    }`;
+    const caveat = mayBeChance ? ", with intervals that overlap" : "";
+    return `from ${placed(low)} to ${placed(high)}${caveat}`;
   };
   const rows = plottedRows(plots.filter((plot) => plottedFigures([plot])[0] === figure), measured)
     .filter((row) => typeof row[figure] === "number");
@@ -119,14 +118,21 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
   const ranges = [...kinds]
     .map(([kind, own]) => `${kind === "all" ? total : `for ${kind}s `}${rangeOf(own)}`);
   const worst = hidesFailures(figure) && leastServed(plots, plottedRows(plots, measured));
-  const failures = worst
-    ? ` That leaves out failed requests: as few as ${worst.served}% of the ${
-      worst.operation === "all" ? "request" : worst.operation
-    }s were served.`
-    : "";
+  const failures = worst ? ` ${failuresSentence(worst)}` : "";
   const exposure =
     plottedFigures(plots).some((each) => concernsOfFigure(each, true).includes("requests")) &&
     exposureSentence(measured.series.all?.length ?? 0, measured.series.exposure);
   const found = `${title}: ${ranges.join("; ") || "no point has a value"}.${failures}`;
   return exposure ? `${found} ${exposure}` : found;
+}
+
+/** Returns the text that follows a figure's number in a sentence, from the label of its axis. */
+function unitSuffixOf(label: string): string {
+  if (label.startsWith("%")) return "%";
+  return label.endsWith(", ms") ? " ms" : ` ${label}`;
+}
+
+function failuresSentence({ served, operation }: Row): string {
+  const kind = operation === "all" ? "request" : operation;
+  return `That leaves out failed requests: as few as ${served}% of the ${kind}s were served.`;
 }

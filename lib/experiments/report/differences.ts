@@ -44,7 +44,8 @@ interface Differences {
  * all other columns are compared as measurements.
  */
 export function differencesOf(experiment: Described, a: Result, b: Result): Differences {
-  const [ofA, ofB] = [a.rows.map(withoutQualifiers), b.rows.map(withoutQualifiers)];
+  const ofA = a.rows.map(withoutQualifiers);
+  const ofB = b.rows.map(withoutQualifiers);
   const keys = keysOf(experiment, ofA, ofB);
   const rowsOfB = byKey(ofB, keys);
   const figures: Difference[] = [];
@@ -56,7 +57,8 @@ export function differencesOf(experiment: Described, a: Result, b: Result): Diff
     matched++;
     const identity = Object.fromEntries(keys.map((name) => [name, row[name] ?? null]));
     for (const column of columnsOf([row, other]).filter((name) => !keys.includes(name))) {
-      const [before, after] = [row[column] ?? null, other[column] ?? null];
+      const before = row[column] ?? null;
+      const after = other[column] ?? null;
       if (before !== null || after !== null) compared++;
       if (before === after) continue;
       figures.push({

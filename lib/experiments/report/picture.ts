@@ -69,8 +69,10 @@ function scaleOf(
   { isLog, isOrdinal }: { readonly isLog: boolean; readonly isOrdinal: boolean },
 ): (value: Cell) => number {
   const names = [...new Set(values)];
-  const place = (value: Cell) =>
-    isOrdinal ? names.indexOf(value) + 0.5 : isLog ? Math.log(Number(value)) : Number(value);
+  const place = (value: Cell): number => {
+    if (isOrdinal) return names.indexOf(value) + 0.5;
+    return isLog ? Math.log(Number(value)) : Number(value);
+  };
   const places = isOrdinal ? [0, names.length] : values.map(place);
   const least = Math.min(...places);
   const most = Math.max(...places);

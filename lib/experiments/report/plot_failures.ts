@@ -72,7 +72,7 @@ export function haloMarks(
   const lines = [...Map.groupBy(rows, (row) => lineOf(spec, row)).values()];
   // Among many halos, a reader could not tell which label belongs to which. So in a crowded plot,
   // each line labels only its worst point.
-  const isCrowded = lines.some(({ length }) => length > LABELS_MAX);
+  const isCrowded = lines.some((line) => line.length > LABELS_MAX);
   const labelled = isCrowded ? lines.map(([worst]) => worst as Row) : rows;
   const { x, y, mark, color: fill = COLOURS[0] as string } = spec;
   const shared = { ...facet, x, y, fill };
@@ -113,9 +113,11 @@ function apart(shifts: readonly number[], areBars: boolean): Plot.RenderFunction
         : LABEL_OFFSETS.map((dy) => dy + (y[i] as number));
       const labelY = heights.find((y) => isFree(labelX, y));
       if (labelY === undefined) continue;
-      [x[i], y[i]] = [labelX, labelY];
+      x[i] = labelX;
+      y[i] = labelY;
       taken.push({ x: labelX, y: labelY, width: LABEL_WIDTH });
-      if (shown.push(i) === LABELS_MAX) break;
+      shown.push(i);
+      if (shown.length === LABELS_MAX) break;
     }
     return next?.(shown, scales, Object.assign({}, values, { x, y }), frame, context) ?? null;
   };

@@ -109,7 +109,7 @@ function isOfOtherFigure(warning: string, { x, y }: PlotSpec): boolean {
 function worstLags(lags: readonly Row[]): Row[] {
   return (["times", "tails", "timeouts"] as const)
     .map((what) => lags.filter((lag) => whySpoiled([lag], what) !== null))
-    .find(({ length }) => length > 0) ?? [];
+    .find((rows) => rows.length > 0) ?? [];
 }
 
 /**

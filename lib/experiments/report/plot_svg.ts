@@ -79,7 +79,7 @@ export function plotSvg(
   const isFaceted = facets.length > 1;
   // Four or more facets are laid out in two columns if their titles fit, so that they fit on one
   // screen.
-  const fitsTwice = facets.every(({ length }) => 2 * CHARACTER * length < width - 80);
+  const fitsTwice = facets.every((title) => 2 * CHARACTER * title.length < width - 80);
   const across = facets.length >= 4 && width > NARROW && fitsTwice ? 2 : 1;
   const lines = Math.ceil(facets.length / across);
   const height = heightFor(lines, width);

@@ -82,7 +82,8 @@ export function rangeSentence(experiment: Experiment, result: Drawn): string {
 
 function rangeOf({ rows, by, figures: [figure = ""], headOf }: MainFigures): string {
   const values = distinct(rows, figure).map(Number);
-  const [lowest, highest] = [Math.min(...values), Math.max(...values)];
+  const lowest = Math.min(...values);
+  const highest = Math.max(...values);
   if (lowest === highest) return `${rounded(lowest, 5)} throughout`;
   const varied = by.filter((column) => distinct(rows, column).length > 1);
   const located = (value: number): string => {

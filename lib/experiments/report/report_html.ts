@@ -112,13 +112,11 @@ export function plotFigures(specs: readonly PlotSpec[], result: Drawn): string[]
 
 function checks(result: Result): string {
   const rows = checkRows(result).map(([outcome, name, measured, accepted], i) => {
-    const passed = result.checks[i]?.passed;
-    return `<tr><td class="${
-      passed === undefined ? "open" : passed ? "ok" : "bad"
-    }">${outcome}</td>` +
-      `<td>${escaped(name)}</td><td class="n">${shown(measured)}</td><td>${
-        escaped(accepted)
-      }</td></tr>`;
+    const check = result.checks[i];
+    let style = "open";
+    if (check !== undefined) style = check.passed ? "ok" : "bad";
+    return `<tr><td class="${style}">${outcome}</td><td>${escaped(name)}</td>` +
+      `<td class="n">${shown(measured)}</td><td>${escaped(accepted)}</td></tr>`;
   });
   if (rows.length === 0) return "";
   const head = `<thead><tr><th>${CHECK_HEADS.join("</th><th>")}</th></tr></thead>`;
@@ -178,17 +176,10 @@ function provenance({ environment, seed, startedAt, durationMs }: Result): strin
 
 export function table(rows: readonly Row[], abouts: Readonly<Record<string, string>>): string {
   const names = columnsOf(rows);
-  const isNumber = new Map(
-    names.map((
-      name,
-    ) => [
-      name,
-      rows.every((row) =>
-        typeof (row[name] ?? 0) === "number" || /^[\d.]+(†| \([\d.]+ to )/.test(`${row[name]}`)
-      ),
-    ]),
-  );
-  const kind = (name: string) => isNumber.get(name) === true ? ' class="n"' : "";
+  const isNumberOrEmpty = (cell: Cell | undefined): boolean =>
+    typeof (cell ?? 0) === "number" || /^[\d.]+(†| \([\d.]+ to )/.test(`${cell}`);
+  const numeric = new Set(names.filter((name) => rows.every((row) => isNumberOrEmpty(row[name]))));
+  const kind = (name: string) => numeric.has(name) ? ' class="n"' : "";
   const head = names.map((name) =>
     `<th${kind(name)} title="${escaped(abouts[name] ?? "")}">${
       escaped(columnHead(name, abouts[name]))

@@ -142,7 +142,8 @@ export function resultOf(
   const series: Record<string, Row[]> = {};
   for (const point of inOrder) {
     for (const [name, more] of Object.entries(point.series ?? {})) {
-      (series[name] ??= []).push(...more);
+      series[name] ??= [];
+      series[name].push(...more);
     }
   }
   const reason = whyUnchecked(prepared, inOrder.length, environment.version);
@@ -158,7 +159,7 @@ export function resultOf(
   ];
   // For a warning that applies to only some points, record which ones, so that the notes of a plot
   // can name them.
-  const warned = [...ofPoints].filter(([, { length }]) => length < inOrder.length)
+  const warned = [...ofPoints].filter(([, indices]) => indices.length < inOrder.length)
     .flatMap(([warning, indices]) => indices.map((point) => ({ point, warning })));
   if (warned.length > 0) series.warned = warned;
   return resultSchema.parse({
@@ -197,9 +198,8 @@ function scaleNote({ engine, parameters: { liveScale = 1 } }: Prepared): string[
 function warningsOf(points: readonly PointResult[]): Map<string, number[]> {
   const texts = new Set(points.flatMap(({ warnings = [] }) => warnings));
   return new Map([...texts].map((text) => {
-    const indices = points.filter(({ warnings }) => warnings?.includes(text)).map(({ index }) =>
-      index
-    );
+    const affected = points.filter(({ warnings }) => warnings?.includes(text));
+    const indices = affected.map(({ index }) => index);
     return [`At ${indices.length} of ${plural(points.length, "point")}, ${text}.`, indices];
   }));
 }

@@ -100,7 +100,8 @@ export class Load {
     this.warmUp = options.warmUp ?? 0;
     this.rampUpMs = options.rampUpMs ?? 0;
     this.tallies = new Map(options.mix.map(({ operation }) => [operation, new Tally()]));
-    this.firstMs = this.lastMs = begunMs + this.rampUpMs;
+    this.firstMs = begunMs + this.rampUpMs;
+    this.lastMs = this.firstMs;
   }
 
   /**
@@ -142,7 +143,10 @@ export class Load {
     const value = operation === "get" ? NOTHING : valueOf(this.sent, valueBytes);
     const isMeasured = this.sent >= this.warmUp && startMs - this.begunMs >= this.rampUpMs;
     const beginsNow = !isOpen || this.warmUp > 0;
-    if (isMeasured && this.measured === 0 && beginsNow) this.firstMs = this.lastMs = nowMs;
+    if (isMeasured && this.measured === 0 && beginsNow) {
+      this.firstMs = nowMs;
+      this.lastMs = nowMs;
+    }
     if (isMeasured) this.measured++;
     this.sent++;
     return { operation, key, value, startMs, isMeasured };

@@ -121,7 +121,8 @@ class Run {
 
   constructor(private readonly options: WallClockLoadOptions) {
     this.clock = options.clock ?? realClock;
-    this.begunMs = this.reportedMs = this.clock.now();
+    this.begunMs = this.clock.now();
+    this.reportedMs = this.begunMs;
     this.load = new Load(options, this.begunMs);
     options.onStart?.(this.load, this.begunMs);
   }
@@ -150,7 +151,9 @@ class Run {
     const { inFlightMax = IN_FLIGHT_MAX } = arrivals;
     const schedule = new Schedule(arrivals, this.options);
     let stoppedMs = Infinity;
-    const onStop = () => stoppedMs = clock.now();
+    const onStop = (): void => {
+      stoppedMs = clock.now();
+    };
     signal?.addEventListener("abort", onStop);
     const inFlight = new Set<Promise<void>>();
     let failure: { readonly error: unknown } | null = null;
@@ -165,7 +168,9 @@ class Run {
         break;
       }
       const sent: Promise<void> = this.perform(request)
-        .catch((error) => void (failure ??= { error }))
+        .catch((error) => {
+          failure ??= { error };
+        })
         .finally(() => inFlight.delete(sent));
       inFlight.add(sent);
     }
