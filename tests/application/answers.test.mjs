@@ -1,11 +1,14 @@
-// The same requests to a simulated node and to a real one have the same answers, word for word.
+// Tests that a simulated node and a real one give identical responses to the same requests.
 import "dynamo-simulator/globals";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simulate } from "dynamo-simulator/simulation";
 import { startCluster } from "dynamo-simulator/testing";
 
-/** What differs by chance, and what the HTTP server adds. */
+/**
+ * The comparison ignores fields and headers that differ by chance, and headers that the HTTP server
+ * adds.
+ */
 const DRAWN = ["context", "dot", "dots", "clock", "stampUs", "answeredUs"];
 const OPAQUE = ["x-dynamo-context", "etag", "x-request-id"];
 const OF_SERVER = ["date", "content-length", "connection", "keep-alive"];

@@ -1,4 +1,5 @@
-// Three bugs that need a fault of the application itself. `SEEDS` sets how long the right versions run.
+// Tests that `fuzz` finds three classic bugs, each of which needs a fault in the application's own
+// processes. `SEEDS` sets how many seeds the correct versions run.
 import "dynamo-simulator/globals";
 import assert from "node:assert/strict";
 import process from "node:process";
@@ -6,7 +7,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fuzz, simulate } from "dynamo-simulator/simulation";
 
-/** Strict quorums overlap, so the nodes' faults alone break none of the programs. */
+/** Strict quorums overlap, so faults of the nodes alone break none of the programs. */
 const STORE = { nodes: 3, config: { sloppy: false } };
 
 async function surely(call) {
@@ -30,7 +31,10 @@ const outbox = (isRight) => async (cluster) => {
   assert.ok(!await has("order") || await has("outbox"), "no outbox entry");
 };
 
-/** The right version counts on from what it has read. */
+/**
+ * A program in which the newest write wins. The buggy version orders writes by its clock, and the
+ * correct one by a counter that it increments from the value it read.
+ */
 const newestWins = (isRight) => async (cluster) => {
   const resolve = (all) => all.toSorted((a, b) => b.json().at - a.json().at)[0];
   for (const name of ["old", "new"]) {
@@ -48,7 +52,10 @@ const newestWins = (isRight) => async (cluster) => {
   assert.equal(read.json().name, "new", "the older write has won");
 };
 
-/** A lock service grants the lease. Its holder checks it, but can be paused after the check. */
+/**
+ * A program that holds a lease from a lock service. The holder checks its lease, but can be paused
+ * after the check.
+ */
 const lease = (isRight) => async (cluster) => {
   let expiresMs = -1;
   const acquire = () => cluster.nowMs > expiresMs ? expiresMs = cluster.nowMs + 10_000 : 0;
@@ -82,7 +89,8 @@ for (
       newestWins,
       /^the older write has won\n[^]* 1 drawn fault:\n.*clock of process (old is .* ahead|new is .* behind)/,
     ],
-    // Seed 15 pays twice in another way: a split hides an indeterminate put from the next holder.
+    // The search starts at seed 16, because seed 15 pays twice for another reason: a network
+    // partition hides an indeterminate put from the next holder of the lease.
     [lease, /^paid twice\n[^]* 1 drawn fault:\n.*process a is paused/, 16],
   ]
 ) {
@@ -109,7 +117,7 @@ for (
 for (const [program, percent] of [[outbox, 13], [newestWins, 9], [lease, 7]]) {
   test(`${program.name}: the bug shows in ${percent}% of the seeds or more`, async () => {
     const seeds = 400;
-    // A set, as fuzz repeats some seeds.
+    // Failures are collected in a set, because `fuzz` runs some seeds more than once.
     const found = new Set();
     await fuzz({ ...STORE, seeds }, (cluster) =>
       program(false)(cluster).catch((error) => {

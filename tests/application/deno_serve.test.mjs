@@ -1,4 +1,4 @@
-// `Deno.serve` in a run, compared with the real one. This file runs only on Deno.
+// Compares `Deno.serve` in a simulated run with the real one. This file runs only on Deno.
 import { probe } from "./probe.mjs";
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

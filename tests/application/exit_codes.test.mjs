@@ -1,4 +1,5 @@
-// Each start of a process has an exitCode of its own, and its listeners have the last word on it.
+// Tests that each start of a simulated process has its own `exitCode`, which its exit listeners can
+// still change.
 import "dynamo-simulator/globals";
 import assert from "node:assert/strict";
 import fs from "node:fs";

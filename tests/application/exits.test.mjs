@@ -1,4 +1,5 @@
-// An exit ends only its process. Each process can clean up after itself.
+// Tests that an exit ends only its own simulated process, and that each process can clean up after
+// itself.
 import "dynamo-simulator/globals";
 import assert from "node:assert/strict";
 import fs from "node:fs";

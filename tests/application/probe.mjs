@@ -1,10 +1,14 @@
-// A probe runs once on real sockets, files and timers, and then in runs. It must see the same in all.
+// A *probe* is a test that runs once on real sockets, files and timers, and then in simulated runs.
+// It must observe the same in all of them.
 import "dynamo-simulator/globals";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simulate } from "dynamo-simulator/simulation";
 
-/** In a run, the timeout overtakes all work that virtual time does not wait for. */
+/**
+ * Runs `observe` with a timeout. In a simulated run, the timeout fires before any work that virtual
+ * time does not wait for, and so exposes such work.
+ */
 async function inTime(look) {
   let timer;
   const late = new Promise((_, fail) => timer = setTimeout(fail, 60_000, new Error("overtaken")));
@@ -15,7 +19,7 @@ async function inTime(look) {
   }
 }
 
-/** `look` returns what it has seen. */
+/** Declares a probe. `observe` does the work, and returns the observations to compare. */
 export function probe(name, look) {
   test(name, async () => {
     const real = await inTime(look);

@@ -1,4 +1,5 @@
-// All processes of a run share `process` with the test runner. What one does there concerns no other.
+// All simulated processes of a run share the `process` object with the test runner. These tests
+// check that what one of them does with it affects no other.
 import "dynamo-simulator/globals";
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -11,7 +12,9 @@ import { simulate } from "dynamo-simulator/simulation";
 const run = (program) => simulate({ nodes: 1, strict: true }, program);
 const DENO = ["run", "-A", "--no-config", "--node-modules-dir=manual"];
 
-/** Runs a script as a program of its own, as only that shows how a runner would end. */
+/**
+ * Runs a script as a separate program, which is the only way to see how a test runner would exit.
+ */
 function endOf(script) {
   const file = `script-${process.pid}.mjs`;
   fs.writeFileSync(

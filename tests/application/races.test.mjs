@@ -1,4 +1,5 @@
-// Real work that virtual time does not wait for is named. Work that it waits for ends in order.
+// Tests real work during a simulated run. A run reports work that virtual time does not wait for,
+// and finishes other work in a fixed order.
 import "dynamo-simulator/globals";
 import assert from "node:assert/strict";
 import { AsyncResource } from "node:async_hooks";
@@ -23,7 +24,10 @@ function withPath(name, use) {
   });
 }
 
-/** Work outside the run that ends only when virtual time has passed, however fast the machine is. */
+/**
+ * Starts work outside the run that ends only after virtual time has passed, however fast the
+ * machine is.
+ */
 function outside() {
   let release;
   const ended = new Promise((resolve) => release = resolve).then(child);
@@ -59,7 +63,8 @@ test("real work that a timer has overtaken is a race, with its place", async () 
 withPath("virtual time does not wait for a pipe or a watcher", async (path) => {
   execFileSync("mkfifo", [path]);
   const { value } = await simulate(ONE, async (cluster) => {
-    // Another file, as Deno's watcher opens what it watches, and would block on the pipe.
+    // The watcher gets its own file, because Deno's watcher opens what it watches, and would block
+    // on the pipe.
     fs.writeFileSync(`${path}.watched`, "");
     const [read, watcher] = [fs.promises.readFile(path, "utf8"), fs.watch(`${path}.watched`)];
     await cluster.sleep(1_000);
@@ -105,13 +110,19 @@ withPath("a module's log outlasts crashes and runs", async (path) => {
   assert.equal(fs.readFileSync(path, "utf8").split("\n").length, lines + 1);
 });
 
-/** Waits for the last turns of a run, with the real `setImmediate` of the code outside all runs. */
+/**
+ * Calls `act` after a run's last turns of the event loop. It is bound outside all runs, so it uses
+ * the real `setImmediate`.
+ */
 const afterRun = AsyncResource.bind(async (act) => {
   for (let turn = 0; turn < 4; turn++) await new Promise(setImmediate);
   act();
 });
 
-/** A timeout overtakes the handler, whose work ends only with the run. */
+/**
+ * Returns a program whose request times out, because the server's handler does not finish until the
+ * run has ended.
+ */
 const overtaken = (check) => async (cluster) => {
   let release;
   const ended = new Promise((resolve) => release = resolve);

@@ -1,4 +1,5 @@
-// An order service as anybody might write it. It knows nothing of the simulator. `bug` plants one mistake.
+// An ordinary order service, which knows nothing about the simulator. The parameter `bug` plants
+// one mistake in it.
 import { randomUUID } from "node:crypto";
 import { Hono } from "hono";
 import pLimit from "p-limit";

@@ -23,7 +23,10 @@ const ordersWith = (bug) => async (cluster) => {
   assert.equal(new Set(items).size, items.length, "an order is doubled");
 };
 
-/** Strict quorums overlap, so a list that is given has the fixture's order. */
+/**
+ * Fuzzes the shop's listing of orders. Strict quorums overlap, so every successful listing must
+ * include the order that `setup` placed.
+ */
 const listsWith = (bug) =>
   fuzz({
     seeds: 100,

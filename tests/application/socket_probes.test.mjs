@@ -1,4 +1,5 @@
-// An option of a server or socket works in a run as it does on a real socket, or is named in a warning.
+// Tests that each option of a server or socket either works in a simulated run as on a real socket,
+// or causes a warning that names it.
 import { probe } from "./probe.mjs";
 import assert from "node:assert/strict";
 import dgram from "node:dgram";
@@ -15,7 +16,10 @@ const GET = "GET / HTTP/1.1\r\nhost: a\r\n\r\n";
 const greet = (socket) => socket.resume().end("hello");
 const heard = (socket) => socket.toArray().then((all) => all.join(""), ({ code }) => code);
 
-/** `look` gets a function that connects to the server. */
+/**
+ * Declares a probe of the server that `create` returns. `observe` gets a function that connects to
+ * that server.
+ */
 function probeServer(name, create, look) {
   probe(name, async () => {
     const server = create();
@@ -134,7 +138,8 @@ probeServer(
   "requestTimeout of node:http",
   () => http.createServer({ connectionsCheckingInterval: 10 }),
   (connect, server) => {
-    // A server that gave up before it had read the request would reset the connection.
+    // The timeouts are set only once the request has arrived: a server that timed out before
+    // reading it would reset the connection.
     server.on("request", () => Object.assign(server, { headersTimeout: 20, requestTimeout: 20 }));
     const client = connect();
     client.write("PUT / HTTP/1.1\r\nhost: a\r\ncontent-length: 9\r\n\r\n");
@@ -201,7 +206,8 @@ test("code of a dead process or of a run that has ended opens no port", async ()
   });
   events.dispatchEvent(new Event("ended"));
   await new Promise((wake) => setTimeout(wake));
-  // These begin later, so the others would listen by then.
+  // These sockets are opened later, so once they listen, the earlier ones would have been listening
+  // too.
   await Promise.all(open().map((each) => once(each, "listening").then(() => each.close())));
   assert.equal(opened.length, 0);
 });

@@ -25,7 +25,10 @@ const APP = "http://localhost:3000";
 const fetched = (fetch) => async (url, ms, method, body) =>
   (await fetch(url, { method, body, signal: AbortSignal.timeout(ms) })).text();
 
-/** Each gives the answer's text, and has its own way to time out. */
+/**
+ * HTTP client libraries. Each function returns the response's text, and sets a timeout in its
+ * library's own way.
+ */
 const CLIENTS = {
   axios: async (url, timeout, method, data) => (await axios({ url, timeout, method, data })).data,
   got: (url, socket, method = "GET", body) =>

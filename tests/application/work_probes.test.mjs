@@ -1,4 +1,5 @@
-// Files, compression and timers are the same in a run as outside it, and no timeout overtakes them.
+// Tests that files, compression and timers behave the same in a simulated run as outside it, and
+// finish before a virtual timeout fires.
 import { probe } from "./probe.mjs";
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
@@ -22,12 +23,15 @@ async function listOf(items) {
   return list;
 }
 
-/** A source that needs time to go on. */
+/** A stream source that sleeps before each piece. */
 async function* slowly() {
   for (const piece of ["one", "two"]) yield await sleep(2).then(() => Buffer.from(piece));
 }
 
-/** `look` gets a file with the text, a free path beside it, and their folder. */
+/**
+ * Declares a probe of file operations. `observe` gets a file that contains the text, an unused path
+ * beside it, and their folder.
+ */
 function probeFiles(name, look) {
   probe(name, async () => {
     const folder = await files.mkdtemp(join(tmpdir(), "probe-"));

@@ -1,4 +1,4 @@
-/** A replica's outputs, as the transcripts word them. */
+/** Formats a replica's effects as text for the golden transcripts. */
 import { describeDownCause } from "../../lib/dynamo/gossip/down_cause.ts";
 import type { Effect } from "../../lib/dynamo/types/events.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";

@@ -1,4 +1,4 @@
-/** Steps that tests of moving and joining ranges take with a replica. */
+/** Helpers that drive a replica in the tests of moving and joining ranges. */
 import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";
 import type { Boot } from "../../lib/dynamo/types/boot.ts";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
@@ -22,7 +22,7 @@ export function learn(harness: ReplicaHarness, state: Partial<MembershipState>):
   harness.saved();
 }
 
-/** Lets a tick pass. The disk holds no records. */
+/** Advances the time by one tick, and answers the replica's saves and scans as an empty disk. */
 export function tick(harness: ReplicaHarness): void {
   harness.pass(50);
   harness.saved();
@@ -31,7 +31,7 @@ export function tick(harness: ReplicaHarness): void {
   }
 }
 
-/** The owners that were asked confirm, except `silent`. */
+/** Answers the replica's `range.confirm` calls for all owners except `silent`. */
 export function confirm(harness: ReplicaHarness, silent?: string): void {
   for (const { id, to } of harness.calls("range.confirm")) {
     if (to !== silent) harness.step({ kind: "reply", id, reply: { status: "stored" } });

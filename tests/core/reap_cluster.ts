@@ -1,4 +1,7 @@
-/** A deleted key, its owners, and clusters in which its tombstone is to be reaped. */
+/**
+ * Fixtures for the tests of reaping: a deleted key, its owners, and clusters that hold its
+ * tombstone.
+ */
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Siblings } from "../../lib/dynamo/versions/versions.ts";
@@ -7,7 +10,7 @@ import { IDS, KEY, ReplicaHarness } from "./replica_harness.ts";
 
 export const { replica } = new ReplicaHarness("n1");
 const owners = replica.ring.primariesOfKey(KEY);
-/** The owners; the first one reaps. */
+/** The owners of the deleted key. The first owner reaps its tombstone. */
 export const [FIRST = "", SECOND = "", THIRD = ""] = owners;
 export const OUTSIDER = IDS.find((id) => !owners.includes(id)) as NodeId;
 const ACTOR = `${FIRST}/d1/1.1`;
@@ -17,7 +20,7 @@ export const OLD: Siblings = [
 export const TOMBSTONE: Siblings = [
   { value: null, contentType: "", dot: [ACTOR, 2], clock: [[ACTOR, 1]], stampUs: 2 },
 ];
-/** Longer than an era: twice the timeout. */
+/** A time that is longer than one era, which lasts twice the timeout. */
 export const ERA_MS = 250;
 export const CONFIG = {
   timeoutMs: 100,
@@ -28,7 +31,7 @@ export const CONFIG = {
   hintedHandoff: false,
 };
 
-/** All members. Messages arrive when the test says so. */
+/** A cluster for tests of reaping. Its messages arrive only when the test delivers them. */
 export class ReapCluster extends ReplicaCluster {
   constructor(disks: Readonly<Record<NodeId, Siblings>>, tuned: Partial<ClusterConfig> = {}) {
     super({ ...CONFIG, ...tuned });
@@ -38,7 +41,7 @@ export class ReapCluster extends ReplicaCluster {
     this.start();
   }
 
-  /** Lets eras pass, with every message delivered at once. */
+  /** Advances the time by this many eras, and delivers every message at once. */
   passEras(eras: number): void {
     for (let era = 0; era < eras; era++) {
       this.pass(ERA_MS);
@@ -46,7 +49,9 @@ export class ReapCluster extends ReplicaCluster {
     }
   }
 
-  /** Deletes so many keys that the first owner reaps; their names. */
+  /**
+   * Adds tombstones for `count` keys that `FIRST` is responsible for reaping, and returns the keys.
+   */
   addDeleted(count: number): string[] {
     const { ring } = replica;
     const keys: string[] = [];
@@ -61,13 +66,16 @@ export class ReapCluster extends ReplicaCluster {
     return keys;
   }
 
-  /** Who holds something of the deleted key. */
+  /** The nodes that still have a record of the deleted key. */
   get keepers(): NodeId[] {
     return this.holders(KEY);
   }
 }
 
-/** All owners hold the tombstone. */
+/**
+ * Returns a cluster in which all owners hold the tombstone. `others` sets the records of particular
+ * nodes.
+ */
 export function deleted(others: Readonly<Record<NodeId, Siblings>> = {}): ReapCluster {
   return new ReapCluster({
     [FIRST]: TOMBSTONE,

@@ -1,6 +1,7 @@
 /**
- * Several replicas without a host. Their disks answer at once, and messages arrive when the test says
- * so. This is for orders of events that a test chooses itself; `lib/simulation` has whole worlds.
+ * A cluster of replicas without a host. Their disks answer at once, and messages arrive only when
+ * the test delivers them. Use it when a test chooses the order of events itself; `lib/simulation`
+ * runs complete simulations.
  */
 import assert from "node:assert/strict";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
@@ -13,10 +14,10 @@ import type { KeyPlace, StoredRecord } from "../../lib/dynamo/types/records.ts";
 import { PlaceIndex } from "../../lib/simulation/world/place_index.ts";
 import { IDS, ReplicaHarness } from "./replica_harness.ts";
 
-/** Background work that goes on as long as there is any. */
+/** The maximum number of rounds in a loop that runs until no disk access or call is left. */
 const ROUNDS_MAX = 1_000;
 
-/** Records by key, with the order in which scans find them. */
+/** An in-memory disk: records by key, with an index in the order of scans. */
 class Disk extends Map<string, StoredRecord> {
   private sorted: PlaceIndex | null = null;
 
@@ -58,12 +59,12 @@ const isAccess = (effect: Effect): effect is Access =>
 /** A replica with a disk. */
 class DiskHarness extends ReplicaHarness {
   readonly disk = new Disk();
-  /** Records in a page of a scan, at most. */
+  /** The maximum number of records in one page of a scan. */
   pageMax = Infinity;
   /** Keys whose records can be neither read nor written. */
   readonly damaged = new Set<string>();
 
-  /** Carries out all disk accesses, and those that follow from them. */
+  /** Carries out all pending disk accesses, and any further accesses that they cause. */
   settle(): void {
     for (let round = 0; round < ROUNDS_MAX; round++) {
       const accesses = this.effects.filter(isAccess);
@@ -124,19 +125,22 @@ interface Waiting {
   readonly request: number;
 }
 
-/** The members of a cluster. */
+/** The replicas of all members, and the delivery of calls between them. */
 export class ReplicaCluster {
-  /** Nodes that no call reaches. */
+  /** The nodes that are down: no call reaches them. */
   readonly down = new Set<NodeId>();
-  /** Calls that were delivered. */
+  /** The calls that have been delivered so far. */
   readonly carried: Call[] = [];
   /**
-   * What is answered in place of the node that is called: undefined where it answers itself, null where
-   * no answer comes.
+   * Lets a test answer a call in place of the called node. It returns the reply, null for no reply
+   * at all, or undefined to let the node answer.
    */
   answer: (call: Call) => PeerReply | null | undefined = () => undefined;
   private readonly nodes = new Map<NodeId, DiskHarness>();
-  /** Calls whose answers need other calls first. */
+  /**
+   * Delivered calls that are not answered yet, because the called node is waiting for calls of its
+   * own.
+   */
   private waiting: Waiting[] = [];
 
   constructor(private readonly config: Partial<ClusterConfig>) {
@@ -155,7 +159,7 @@ export class ReplicaCluster {
     }
   }
 
-  /** Starts a node again, over the disk that it had. */
+  /** Restarts a node on its existing disk. */
   restart(id: NodeId, boot: Partial<Boot> = {}): void {
     const before = this.at(id);
     const node = new DiskHarness(id, this.config, { incarnation: 5, ...boot });
@@ -166,12 +170,15 @@ export class ReplicaCluster {
     node.settle();
   }
 
-  /** The calls of a method that a node has made and that were not delivered. */
+  /** Takes out and returns the undelivered calls of one method that the node `from` has made. */
   calls(from: NodeId, method: PeerMethod): Call[] {
     return this.at(from).calls(method);
   }
 
-  /** The answer to a peer's request for which no other node is needed. */
+  /**
+   * Sends a peer request and returns the reply. The node must be able to answer without calling
+   * another node.
+   */
   ask(to: NodeId, from: NodeId, request: PeerRequest): PeerReply {
     const answer = this.send(to, from, request);
     assert.ok(answer !== undefined, "the disk alone does not answer it");
@@ -201,7 +208,7 @@ export class ReplicaCluster {
     caller.settle();
   }
 
-  /** Delivers answers that were not there at once. */
+  /** Delivers the replies to waiting calls that have been answered in the meantime. */
   private deliverAnswers(): void {
     const { waiting } = this;
     this.waiting = [];
@@ -214,7 +221,7 @@ export class ReplicaCluster {
     }
   }
 
-  /** Delivers all calls of all nodes, and what follows from them. */
+  /** Delivers the calls of all nodes, and any further calls that they cause. */
   carry(): void {
     for (let round = 0; round < ROUNDS_MAX; round++) {
       let isIdle = true;
@@ -230,7 +237,7 @@ export class ReplicaCluster {
     assert.fail("the calls never end");
   }
 
-  /** Lets time pass, with the disks at work and without any message. */
+  /** Advances the time. Disk accesses are carried out, but no message is delivered. */
   pass(ms: number): void {
     for (const node of this.nodes.values()) {
       node.pass(ms);
@@ -238,7 +245,7 @@ export class ReplicaCluster {
     }
   }
 
-  /** Who holds something of the key. */
+  /** Returns the nodes that have a record of the key. */
   holders(key: string): NodeId[] {
     return IDS.filter((id) => this.at(id).disk.has(key));
   }

@@ -35,8 +35,8 @@ function initialConfig(tuned: Partial<ClusterConfig> = {}): InitialClusterConfig
 }
 
 /**
- * What `self` knows of the membership once `leaving` is leaving. `moved`: and all its ranges have their
- * new owners.
+ * Returns the membership as `self` sees it after the node `leaving` has begun to leave. If `moved`
+ * is true, that node's ranges already have their new owners.
  */
 export function afterLeave(
   replica: Replica,
@@ -50,7 +50,7 @@ export function afterLeave(
   return membership;
 }
 
-/** All ranges go over to their planned owners. */
+/** Hands all ranges over to their planned owners. */
 export function moveRanges(membership: Membership): void {
   while (membership.ring.steps.length > 0) {
     const { ring } = membership;
@@ -59,7 +59,10 @@ export function moveRanges(membership: Membership): void {
   }
 }
 
-/** What a membership change of the cluster changes at first. Nodes that are removed are down. */
+/**
+ * Returns the initial change to the membership that `act` causes, before any range moves. Nodes
+ * count as up for a leave, and as down for a removal.
+ */
 export function changeBy(act: MembershipAct, membership: Membership): MembershipState {
   const around = { membership, n: membership.ring.n, tokensPerNode: 8, quorum: 2 };
   const isUp = () => act.kind === "leave";
@@ -67,7 +70,10 @@ export function changeBy(act: MembershipAct, membership: Membership): Membership
   return draftOf(act, "plan", { ...around, ...others }).change;
 }
 
-/** A view of the membership that differs from the receiver's everywhere. */
+/**
+ * Wraps `state` as a membership difference that covers all 256 parts, as if the receiver's view
+ * differed in each.
+ */
 export function inAllParts(state: MembershipState) {
   return { parts: Array.from({ length: 256 }, (_, part) => part), state };
 }
@@ -85,10 +91,13 @@ export class ReplicaHarness {
   readonly replica: Replica;
   now = START;
   effects: Effect[] = [];
-  /** The id of the last request of a peer: above those that tests choose. */
+  /**
+   * The id of the last peer request sent to the replica. It starts above the ids that tests choose
+   * themselves.
+   */
   lastRequest = 10_000;
 
-  /** By default the replica of a member that runs on its original data directory. */
+  /** Creates a replica. By default it is a member that runs on its original data directory. */
   constructor(self: string, tuned: Partial<ClusterConfig> = {}, boot: Partial<Boot> = {}) {
     this.replica = new Replica(initialConfig(tuned), rng(), {
       self,
@@ -136,13 +145,13 @@ export class ReplicaHarness {
     if (timer !== undefined) this.step({ kind: "timer", id: timer.id });
   }
 
-  /** Finishes all saves of the membership, and those that follow from them. */
+  /** Completes all pending saves of the membership, and any further saves that they cause. */
   saved(): void {
     for (const { id } of this.take("save")) this.step({ kind: "stored", id });
     if (this.effects.some(({ kind }) => kind === "save")) this.saved();
   }
 
-  /** Takes out the calls of one method. */
+  /** Removes the calls of one method from the pending effects, and returns them. */
   calls<M extends PeerMethod>(method: M): CallOf<M>[] {
     const isOne = (effect: Effect): effect is CallOf<M> =>
       effect.kind === "call" && effect.request.method === method;
@@ -151,14 +160,17 @@ export class ReplicaHarness {
     return taken;
   }
 
-  /** A peer's request; its answer, or undefined while there is none. */
+  /** Sends the replica a peer request. Returns the reply, or undefined if there is none yet. */
   asked(from: NodeId, request: PeerRequest): PeerReply | undefined {
     const id = ++this.lastRequest;
     this.step({ kind: "peer", id, from, request });
     return this.answerTo(id);
   }
 
-  /** The answer to the last request of a peer, once there is one. */
+  /**
+   * Returns the reply to a peer request, by default the last one, or undefined if there is none
+   * yet.
+   */
   answerTo(id = this.lastRequest): PeerReply | undefined {
     const answer = this.effects.find((effect) => effect.kind === "respond" && effect.id === id);
     if (answer?.kind !== "respond") return undefined;
@@ -166,9 +178,12 @@ export class ReplicaHarness {
     return answer.reply as PeerReply;
   }
 
-  /** From now on clients need the disk: some reads have taken a second, and others never end. */
+  /**
+   * Makes the replica believe from now on that clients keep its disk busy: some reads have taken a
+   * second, and others never finish.
+   */
   keepDiskBusy(): void {
-    // One access in eight is timed.
+    // The replica times only one disk access in eight, so this makes eight.
     const read = () => {
       for (let i = 0; i < 8; i++) {
         this.asked("n2", { method: "replica.get", key: KEY, purpose: "repair" });
@@ -182,13 +197,16 @@ export class ReplicaHarness {
     read();
   }
 
-  /** From now on a read has 32 MiB in memory, past which background work begins little. */
+  /**
+   * Leaves a read pending with 32 MiB in memory, which is the level at which the replica throttles
+   * its background work.
+   */
   fillMemory(): void {
     const { ring, self } = this.replica;
     const keys = Array.from({ length: 1_000 }, (_, i) => `key-${i}`);
     const key = keys.find((each) => ring.primariesOfKey(each).includes(self)) as string;
     this.step({ kind: "client", id: 9_999, request: { method: "get", key, timeoutMs: 600_000 } });
-    // Neither the disk nor the other replicas answer.
+    // The disk's load is never answered, so the read stays pending.
     this.take("load");
     const [call] = this.calls("replica.get");
     const value = "A".repeat(45_000_000);
@@ -196,7 +214,10 @@ export class ReplicaHarness {
     this.step({ kind: "reply", id: call?.id ?? 0, reply: { status: "record", siblings } });
   }
 
-  /** From now on no change of the key is accepted: its disk is silent, and too many wait already. */
+  /**
+   * Fills the key's queue of changes while the disk does not answer, so that the replica refuses
+   * further changes of that key.
+   */
   fillQueueOf(key: string, siblings: Siblings): void {
     const put = { method: "replica.put", key, siblings, purpose: "repair" } as const;
     for (let changes = 0; changes <= 1_024; changes++) this.asked("n1", put);

@@ -61,7 +61,10 @@ function contextOf(reply: ClientReply): CausalContext | null {
   return reply.status === "error" ? null : reply.context;
 }
 
-/** What the calls and the disk accesses of each node were for, so that their outcomes can say it. */
+/**
+ * Remembers the purpose of each node's calls and disk accesses, so that the transcript can name it
+ * when they complete.
+ */
 class Asked {
   private readonly calls = new Map<string, string>();
   private readonly changes = new Map<string, string>();
@@ -88,7 +91,10 @@ class Asked {
     }
   }
 
-  /** A node that starts writes down what it knows of itself: every story would begin with it. */
+  /**
+   * True if the event is part of a node's start, including the save of its disk state. Transcripts
+   * omit these events, because every story would begin with them.
+   */
   isStart(node: string, event: Event): boolean {
     if (event.kind === "start") return true;
     return event.kind === "stored" && this.changes.get(`${node}/${event.id}`) === "itself";
@@ -155,7 +161,7 @@ Deno.test("transcripts: the one that docs/protocol.md shows is what its story do
   const { blocks, prose } = pageOf("", text);
   const story = STORIES.find(({ file }) => prose.includes(`In \`${file}\``));
   assert.ok(story, "the page names no story");
-  // The formatter removes the indentation that all lines of a block share.
+  // The indentation is stripped, because `deno fmt` removes it from the page's code block.
   const told = transcriptOf(story).replaceAll(/^ {4}/gm, "");
   assert.equal(`${story.about}\n\n${blocks[0]?.code}`, told);
 });

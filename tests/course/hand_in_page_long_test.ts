@@ -1,4 +1,7 @@
-/** The page `/learn` in a real browser, and the way of a student's work from there to the teacher. */
+/**
+ * Tests the page `/learn` in a real browser, and how a student's work gets from there to the
+ * teacher.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
@@ -42,7 +45,7 @@ testInBrowser("the page /learn", ["--no-cluster"], {
       await page.waitForSelector(".lesson-task .run-verdict");
     }
     await page.waitForSelector(".lesson-task .run-verdict:has-text('✓')");
-    // A later try must not take the solution's place.
+    // A later attempt must not overwrite the saved solution.
     await button(page, "Start again").click();
     await page.waitForSelector("text=Your solution is kept");
     await button(page, /^Send get .*n1$/).first().click();

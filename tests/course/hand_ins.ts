@@ -1,4 +1,4 @@
-/** What students hand in, and the `grade` command, for tests. */
+/** Helpers for tests of grading: they create students' submissions and run the `grade` command. */
 import { join } from "node:path";
 import * as zip from "@zip.js/zip.js/lib/zip-core-custom.js";
 import type { Lesson } from "../../islands/lesson/lesson.ts";
@@ -15,7 +15,7 @@ import { editable } from "../../lib/simulation/time_machine/timeline.ts";
 
 const PAGE = "docs/teaching-solutions.md";
 
-/** The four files that the docs publish, by their names. */
+/** The four solution files that the docs publish, keyed by file name. */
 export const SOLUTIONS: Readonly<Record<string, string>> = Object.fromEntries(
   pageOf(PAGE, Deno.readTextFileSync(join(PROJECT, PAGE))).blocks.flatMap(({ marks, code }) =>
     marks.filter((mark) => mark.startsWith("file=")).map((mark) => [mark.slice(5), code])
@@ -45,7 +45,7 @@ function changesOf({ scenario }: Lesson, steps: readonly Step[]): Work {
   };
 }
 
-/** The saved file of a student who has answered and done everything right. */
+/** Returns the saved file of a student who has solved every question and task. */
 export function solvedWork(name: string): string {
   const kept = new Map<string, string>();
   const storage = { getItem: (key: string) => kept.get(key) ?? null, setItem: kept.set.bind(kept) };
@@ -73,7 +73,7 @@ type Files = Readonly<Record<string, string | Uint8Array>>;
 const bytesOf = (content: Files[string]) =>
   typeof content === "string" ? new TextEncoder().encode(content) : content;
 
-/** A zip file. A name that ends with `/` is a folder's. */
+/** Returns a zip archive of the files. A name that ends with `/` is a folder. */
 export async function zipped(
   files: Files,
   options: zip.ZipWriterConstructorOptions = {},
@@ -91,7 +91,7 @@ export async function zipped(
   return await writer.close();
 }
 
-/** Writes the files, whose names may have a folder. */
+/** Writes the files into `dir`. A file's name may include a folder. */
 export async function handIn(dir: string, files: Files): Promise<void> {
   for (const [name, text] of Object.entries(files)) {
     await Deno.mkdir(join(dir, name, ".."), { recursive: true });
@@ -103,7 +103,10 @@ export function runCli(program: "grade" | "exercise", ...args: string[]) {
   return runOwn(`cli/${program}.ts`, args, { env: { NO_COLOR: "1" } });
 }
 
-/** Grades the directory into a file inside it. `of` gives a row as "result: detail". */
+/**
+ * Runs `grade` on the directory, and writes the grades to a file inside it. The returned `of`
+ * formats a row as "result: detail".
+ */
 export function grade(dir: string, ...flags: string[]) {
   return gradeEndingWith(0, dir, ...flags);
 }

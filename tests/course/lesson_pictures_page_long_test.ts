@@ -1,6 +1,6 @@
 /**
- * The lessons' pictures in a real browser. With UPDATE_PICTURES=1, this also writes the pictures of
- * docs/concepts.md: of each name, the last one shown.
+ * Tests the lessons' pictures in a real browser. With UPDATE_PICTURES=1, it also writes the
+ * pictures of docs/concepts.md. If a picture is shown several times, the last one is kept.
  */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -22,7 +22,7 @@ const PHONE = {
   hasTouch: true,
 } as const;
 
-/** Opens a teacher's lesson with that picture, and goes to its only stop. */
+/** Opens a teacher's lesson that uses `picture`, and goes to the lesson's only stop. */
 async function show(page: Page, picture: string, scenario: object, atMs: number): Promise<void> {
   const lesson = { ...hashing, picture, scenario, stops: [{ atMs, text: "Look." }] };
   await page.reload();
@@ -38,7 +38,7 @@ async function show(page: Page, picture: string, scenario: object, atMs: number)
   await page.waitForSelector(".lesson-stop.is-reached");
 }
 
-/** Waits until the picture, or its text alternative, says this. */
+/** Waits until the picture, or its text alternative, contains `text`. */
 async function says(page: Page, text: string): Promise<void> {
   const picture = page.locator(PICTURE);
   await picture.getByText(text).or(picture.getByLabel(text)).first().waitFor();
@@ -66,7 +66,7 @@ const SHOWN: readonly [picture: string, scenario: object, atMs: number, words: s
   ["ranges", RUNS.join, 300, "8 of 10 ranges change an owner. Handed over (filled): 8."],
 ];
 
-/** What a student does with a picture's knobs. */
+/** For each picture, steps that operate its controls and check the result. */
 const TURNS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
   async hashing(page) {
     await knob(page, "Nodes").press("ArrowRight");
@@ -112,7 +112,7 @@ testInBrowser("the lessons' pictures", ["--no-cluster"], {
       if (Deno.env.get("UPDATE_PICTURES") === "1" && name !== "ranges") {
         await page.locator(PICTURE).screenshot({ path: `docs/concepts/${name}.png` });
       }
-      // A sloppy quorum has no knobs.
+      // The picture of a sloppy quorum has no controls to operate.
       if (scenario !== RUNS.split) await TURNS[name]?.(page);
     }
   },

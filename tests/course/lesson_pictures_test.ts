@@ -1,4 +1,4 @@
-/** What the lessons' pictures compute, against the runs that they draw. */
+/** Compares what the lessons' pictures compute with the runs that they draw. */
 import assert from "node:assert/strict";
 import { h } from "preact";
 import { render } from "preact-render-to-string";
@@ -21,7 +21,10 @@ import preferenceList from "../../static/lessons/preference-list.json" with { ty
 import virtualNodes from "../../static/lessons/virtual-nodes.json" with { type: "json" };
 import { figure3, played, RUNS } from "./picture_runs.ts";
 
-/** The lesson's run at each of its stops, and the right answer to its task. */
+/**
+ * Returns the state of the lesson's run at each of its stops, and the correct answer to its
+ * question.
+ */
 async function stopsOf(file: unknown): Promise<{ stops: Instant[]; right: string }> {
   const { scenario, stops, task } = readLesson(file);
   assert.ok(task?.kind === "question");
@@ -88,7 +91,7 @@ Deno.test("quorums: the sets overlap, until a stand-in acknowledges the write", 
   const at = await played(RUNS.split);
   assert.match(quorumsOf(at(1)).words, /^Nothing has been written/);
   assert.match(quorumsOf(at(40)).words, /returned “milk”\. The sets overlap in n1 and n4\.$/);
-  // The read of the milk says nothing about the bread.
+  // The earlier read of "milk" must not be paired with the later write of "bread".
   assert.equal(quorumsOf(at(62)).words, "The write of “bread” is not acknowledged, and is on n1.");
   const { written, read, words } = quorumsOf(at(200));
   assert.deepEqual([written, read], [["n1", "n3"], ["n2", "n4"]]);
@@ -112,14 +115,15 @@ Deno.test("versions: the graph and the clocks are those of the paper's Figure 3"
   ]);
   const clocks = (instant: Instant) => versionsOf(instant).map(({ clock }) => clock);
   assert.deepEqual(clocks((await played(figure3("dvv")))(200)), clocks(at(200)));
-  // The second writer has not seen n1:1, which the clock [n1:2] would claim.
+  // The second write is shown as a single dot: its writer has not seen n1:1, as the clock [n1:2]
+  // would imply.
   assert.deepEqual(clocks((await played(RUNS.blind))(200)), ["[n1:1]", "[] + n1:2"]);
   const { clock, fate } = versionsOf((await played(figure3("lww")))(200))[2] ?? {};
   assert.deepEqual([clock, fate], ["time 65.7 ms", "lost"]);
 });
 
 Deno.test("merkle: the drawn trees differ exactly where the nodes descend", async () => {
-  // The first run is like that of the released lesson, whose trees have 16 children to a node.
+  // The first run resembles the released lesson, whose Merkle trees have 16 children per node.
   const runs = [[RUNS.merkle, "n1", false], [merkle.scenario, "n2", true]];
   for (const [scenario, peer, isSaving] of runs) {
     const at = await played(scenario);

@@ -1,4 +1,4 @@
-/** Lessons played without a browser, on a clock of the test's own. */
+/** Tests the lesson player without a browser, on a clock that the test controls. */
 import assert from "node:assert/strict";
 import type { Lesson } from "../../islands/lesson/lesson.ts";
 import { LessonPlayer } from "../../islands/lesson/player.ts";
@@ -9,21 +9,24 @@ import { timeMachine } from "../../islands/stage/testing/time_machine.ts";
 import { nodeFault } from "../../islands/time_machine/edits.ts";
 
 const FRAME_MS = 20;
-/** 200 words a minute. */
+/** The time to read one word, at 200 words per minute. */
 const WORD_MS = 300;
 
-/** A player whose worker runs in this thread, once its run is ready. No frames are drawn. */
+/** Returns a player whose run is ready. Its worker runs in this thread, and draws no frames. */
 async function playerOf(lesson: Lesson, isStill: boolean): Promise<LessonPlayer> {
   const server = Object.assign(new TimelineServer(), { frame: () => null });
   const { machine, settled } = timeMachine(server);
   const player = new LessonPlayer(machine, lesson, () => isStill);
-  // A quick student answers before the run is ready.
+  // This imitates a quick student, who answers before the run is ready.
   player.watch();
   await settled();
   return player;
 }
 
-/** Plays to the verdict. Returns the real time for which the run moved, ms. */
+/**
+ * Plays the lesson up to its verdict. Returns how long the animation would take on screen, in
+ * milliseconds.
+ */
 function played(player: LessonPlayer): number {
   const { machine } = player;
   let ms = 0;
@@ -82,7 +85,7 @@ Deno.test("lesson player: a solved task stands still where its praise is true", 
 
 const SIBLINGS = LESSONS.find(({ id }) => id === "siblings") as Lesson;
 
-/** A lesson as its address opens it: the step is known before the run is ready. */
+/** Opens a lesson as its URL would: the step is known before the run is ready. */
 async function openedAt(lesson: Lesson, step: string | null = null): Promise<LessonPlayer> {
   const { machine, settled } = timeMachine();
   const player = new LessonPlayer(machine, lesson, () => false);
@@ -97,7 +100,8 @@ Deno.test("lesson player: a remote goes from the question to the task, and back"
   const openedUs = player.machine.at.value;
   const steps = [];
   while (player.forward()) steps.push(player.step.value);
-  // The second press of each pair ends the step's motion.
+  // Each step appears twice, because the second press only skips to the end of the step's
+  // animation.
   assert.equal(steps.splice(0).join(), "1,1,2,2,3,3,4,4,explanation,task");
   while (player.back()) steps.push(player.step.value);
   assert.deepEqual(steps, ["explanation", "4", "3", "2", "1", null]);
@@ -128,7 +132,8 @@ Deno.test("lesson player: no lesson opens on an empty picture, or on its outcome
       assert.ok(marks.every(({ at, kind }) => kind === "fault" || at > frame.at), id);
     }
     assert.ok(frame.at < (operations.at(-1)?.endedAt ?? Infinity), id);
-    // These show only the cluster: they write nothing, or their first copies tell the answer.
+    // These lessons open without stored copies: they write nothing, or their first copies would
+    // give the answer away.
     if (["ring", "hints", "lost-hint", "gossip", "early-yes"].includes(id)) continue;
     const copies = frame.keys.find(({ key }) => key === "cart")?.copies ?? [];
     const held = copies.filter(({ values }) => values.length > 0);

@@ -25,7 +25,7 @@ async function assertOnScreen(page: Page, selectors: readonly string[]): Promise
   }
 }
 
-/** Leaves every stop, and returns their sentences. */
+/** Clicks Continue at every stop of the lesson, and returns the stops' sentences. */
 async function watch(page: Page, lesson: Lesson, picture = ".lesson-picture"): Promise<string[]> {
   const sentences: string[] = [];
   do {
@@ -89,7 +89,8 @@ testInBrowser("the lessons", ["--no-cluster"], {
       await assertOnScreen(page, [".lesson-step .buttons"]);
       assert.ok(task !== null, `${id} has no task`);
       await solve(page, task);
-      // The pages differ by the kind of their task, and axe is slow.
+      // axe is slow, and pages differ only by the kind of their task, so only the first lesson of
+      // each kind is checked.
       if (lesson === LESSONS.find((each) => each.task?.kind === task.kind)) {
         await checkPage(page, id);
       }
@@ -165,7 +166,8 @@ testInBrowser("the lessons", ["--no-cluster"], {
     assert.match(await page.innerText(".run-verdict"), /^The answer is/);
     await press("ArrowLeft", "4");
     await button(page, "Continue").click();
-    // After a click the arrows are the time machine's, and a slider keeps all of its keys.
+    // After a mouse click the arrow keys control the time machine, not the steps. A focused slider
+    // also handles its keys itself.
     await press("ArrowLeft", "explanation");
     await page.waitForSelector(".lesson-step:focus");
     await page.focus(".scrubber input");
@@ -212,7 +214,7 @@ testInBrowser("the lessons", ["--no-cluster"], {
     await page.waitForSelector(".client-log li:has-text('eggs'):has-text('confirmed')");
     await button(page, "Play").waitFor();
     await checkPage(page, "task, narrow and dark");
-    // The wall still stands, so no time has to be typed.
+    // The network partition is still in force, so the get needs no time to be entered.
     await button(page, "Send get to n4").click();
     await page.waitForSelector(".lesson-task .run-verdict.is-met");
   },
@@ -279,7 +281,7 @@ testInBrowser("the lessons", ["--no-cluster"], {
     await student.click(".lesson-answers button");
     await student.waitForURL(/\?step=1#./);
     await student.reload();
-    // On a phone, the legend below the ring may need scrolling.
+    // Only the ring must be on screen: on a phone, the legend below it may need scrolling.
     assert.match((await watch(student, readLesson(plain), ".stage-picture")).join(), /2 siblings/);
     await student.waitForSelector(".time-machine");
     await checkPage(student, "own lesson, narrow");

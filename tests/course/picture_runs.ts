@@ -1,8 +1,14 @@
-/** Short runs for the lessons' pictures, and the instant of a run as a picture gets it. */
+/**
+ * Short scenarios for the tests of the lessons' pictures, and a helper that returns a run's state
+ * at a given time.
+ */
 import type { Instant } from "../../islands/pictures/parts.tsx";
 import { TimelineServer } from "../../islands/time_machine/server.ts";
 
-/** `[5, 0, "put", "n1", "milk"]`: at 5 ms, client 0 puts milk into the cart through n1. */
+/**
+ * A scripted request. `[5, 0, "put", "n1", "milk"]` means that at 5 ms, client 0 puts milk into the
+ * cart through n1.
+ */
 type Request = [
   atMs: number,
   client: number,
@@ -37,7 +43,7 @@ export const figure3 = (mode: string): object =>
     [100, 0, "update", "n1", "rice"],
   ], { config: { mode } });
 
-/** The cart's owners are n1, n2 and n4. */
+/** A network partition between the cart's owners, which are n1, n2 and n4. */
 const SPLIT = {
   kind: "partition",
   atMs: 50,
@@ -86,7 +92,10 @@ export const RUNS = {
   }),
 };
 
-/** Runs the scenario as the page's worker does, and returns a function that looks at an instant. */
+/**
+ * Runs the scenario as the page's worker does. Returns a function that gives the run's state at a
+ * time.
+ */
 export async function played(scenario: unknown): Promise<(atMs: number) => Instant> {
   const server = new TimelineServer();
   const run = await server.open({ scenario, faults: [], operations: [], mutant: null });

@@ -1,4 +1,4 @@
-/** `start --attach`, on nodes that were started by hand with TLS, a secret and a token. */
+/** Tests `start --attach` on nodes that were started by hand with TLS, a secret and a token. */
 import assert from "node:assert/strict";
 import { ClusterClient } from "../../cluster/client/cluster_client.ts";
 import type { ClusterDetail } from "../../contract/api.ts";
@@ -17,7 +17,7 @@ const FILES = { secret: SECRET, token: TOKEN, cert: CERT, key: KEY, wrong: "some
 const send = directFetch(CERT);
 
 async function refusal(args: readonly string[]): Promise<string> {
-  // A dashboard that attaches in spite of all would never end.
+  // The timeout is needed because a dashboard that wrongly attaches would run for ever.
   const signal = AbortSignal.timeout(60_000);
   const { code, err } = await runOwn("main.ts", ["--port", "0", ...args], { signal });
   return `${code} ${err}`;
@@ -138,7 +138,8 @@ browserTest(
           await page.waitForSelector(".disc[aria-label*=', no reply']");
           await openTab(page, "membership");
           const client = new ClusterClient({ secret: SECRET, fetch: send });
-          // The dashboard may notice the death before the member does, which then refuses the removal.
+          // The dashboard may notice that b is down before a does, and a would then refuse the
+          // removal.
           await until("a believes that b is down", async () => {
             const { peers } = await client.ask(url, "GET /status");
             return peers.b?.up === false;

@@ -1,4 +1,7 @@
-/** What browsers do to a page, and a headless one does not: hide it, and translate it. */
+/**
+ * Imitates two things that real browsers do to a page and a headless one does not: hiding it, and
+ * translating it.
+ */
 import type { Page } from "playwright-core";
 
 export async function setHidden(page: Page, isHidden: boolean): Promise<void> {
@@ -10,8 +13,9 @@ export async function setHidden(page: Page, isHidden: boolean): Promise<void> {
 
 /**
  * Changes the DOM as Chrome's translation does (facebook/react#11538, Chromium's bug 872770). It
- * merges adjacent text nodes, replaces each by two nested <font> elements, and moves inline elements
- * to suit the word order. This language writes in capitals, and puts what is <strong> last.
+ * merges adjacent text nodes, replaces each by two nested <font> elements, and moves inline
+ * elements to suit the word order. The imitated target language is all capitals, and puts <strong>
+ * elements last.
  */
 export async function translate(page: Page): Promise<void> {
   await page.evaluate(() => {

@@ -1,4 +1,4 @@
-/** A dashboard without sockets or processes, for direct requests. */
+/** A dashboard without sockets or processes, whose routes tests call directly. */
 import { manifest } from "../../routes/manifest.ts";
 import { gather } from "../../server/assets.ts";
 import type { LoadSender } from "../../server/clusters/load_runs.ts";
@@ -10,7 +10,10 @@ import type { RunRecord } from "../../server/runs/run_record.ts";
 import { type PointsOnThread, pointsOnThread } from "../support/points_on_thread.ts";
 import { FakeCluster, type FakeNodes, fakeNodes } from "./fake_cluster.ts";
 
-/** Dispose of it if its test opens pages or resources of experiments: they open a store of runs. */
+/**
+ * A dashboard under test. A test that opens the pages or resources of experiments must dispose of
+ * it, because those open a store of runs.
+ */
 interface Fixture extends AsyncDisposable {
   readonly registry: ClusterRegistry;
   readonly nodes: FakeNodes;
@@ -40,7 +43,7 @@ export function dashboardFixture(
   options: {
     readonly loadSender?: LoadSender;
     readonly failure?: string;
-    /** The runs that are kept; in memory by default. */
+    /** The store for the runs of experiments. By default it is in memory. */
     readonly store?: RunStore<RunRecord>;
   } = {},
 ): Fixture {

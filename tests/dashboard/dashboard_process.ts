@@ -1,11 +1,11 @@
-/** `deno task start` as a child process on a free port. */
+/** Runs `deno task start` as a child process on a free port. */
 import { fileURLToPath } from "node:url";
 import "../support/seed.ts";
 
 const PROJECT = fileURLToPath(new URL("../..", import.meta.url));
 
 export interface Dashboard extends AsyncDisposable {
-  /** Without a slash at the end. */
+  /** The dashboard's URL, without a trailing slash. */
   readonly url: string;
   /** Resolves when the cluster runs; rejects if it does not start. */
   ready(cluster: string): Promise<void>;
@@ -13,7 +13,10 @@ export interface Dashboard extends AsyncDisposable {
   end(signal: Deno.Signal): Promise<Deno.CommandStatus>;
 }
 
-/** Without `--data`, the runs of experiments are kept in a temporary directory. */
+/**
+ * Starts a dashboard. Unless `args` has `--data`, it keeps the runs of experiments in a temporary
+ * directory.
+ */
 export async function startDashboard(args: readonly string[]): Promise<Dashboard> {
   const own = args.includes("--data") ? null : await Deno.makeTempDir();
   const child = new Deno.Command(Deno.execPath(), {

@@ -27,7 +27,8 @@ export async function inBrowser(
     const page = await context.newPage();
     page.on("pageerror", (error) => problems.push(`${path}: ${error.message}`));
     page.on("console", (message) => {
-      // The browser logs refused requests as errors; the page shows them.
+      // The browser logs refused requests as errors. These are expected, and the page itself
+      // reports them.
       const isAnswer = message.text().startsWith("Failed to load resource");
       if (message.type() === "error" && !isAnswer) problems.push(`${path}: ${message.text()}`);
     });
@@ -42,7 +43,10 @@ export async function inBrowser(
   assert.deepEqual(problems, []);
 }
 
-/** Asserts that a laptop's window shows the sentence, the first plot and the main table whole. */
+/**
+ * Asserts that the result's sentence, its first plot and its main table all fit in a laptop's
+ * window.
+ */
 export async function checkFirstScreen(page: Page): Promise<void> {
   await page.setViewportSize({ width: 1366, height: 768 });
   const parts = [
@@ -59,7 +63,10 @@ export async function checkFirstScreen(page: Page): Promise<void> {
   }
 }
 
-/** A test whose steps share a dashboard and a browser. Each step's pages are closed after it. */
+/**
+ * Declares a test whose steps share a dashboard and a browser. A step's pages are closed when it
+ * ends.
+ */
 export function testInBrowser(
   name: string,
   args: string[],
@@ -79,7 +86,7 @@ export async function hydrated(page: Page): Promise<void> {
   await page.waitForSelector("#island[data-live]", { state: "attached" });
 }
 
-/** The text of the file that a click saves. */
+/** Clicks `selector`, and returns the text of the file that this downloads. */
 export async function download(page: Page, selector: string): Promise<string> {
   const downloading = page.waitForEvent("download");
   await page.click(selector);
@@ -100,20 +107,22 @@ export async function put(page: Page, key: string, value: string): Promise<void>
   await page.waitForSelector(`.outcome h3:text-is("Stored: ${key}")`);
 }
 
-/** Stores a second value for the key that is in that form. The page then reads the key. */
+/**
+ * Stores a second value for the key that the page's key form holds. The page then reads the key.
+ */
 export async function putSibling(page: Page, value: string): Promise<void> {
   await page.fill(".key-form [name=value]", value);
   await page.click(".key-form [value=sibling]");
   await page.waitForSelector(".outcome pre.value");
 }
 
-/** Reads the key that is in that form. */
+/** Reads the key that the page's key form holds. */
 export async function get(page: Page): Promise<void> {
   await page.click(".key-form [value=get]");
   await page.waitForSelector(".key-form [value=get][aria-busy=false]");
 }
 
-/** Fills the load form, unfolding what is folded, and starts the load. */
+/** Fills in the load form, expanding collapsed sections as needed, and starts the load. */
 export async function startLoad(
   page: Page,
   fields: Readonly<Record<string, string>>,
@@ -136,7 +145,10 @@ export async function loadEnded(page: Page, name: string, state = "done"): Promi
   );
 }
 
-/** `rules` default to all of axe's. */
+/**
+ * Returns the accessibility violations that axe finds in `part` of the page. By default all of
+ * axe's rules apply.
+ */
 async function violationsOf(page: Page, part: string, rules?: string[]): Promise<string[]> {
   if (!await page.evaluate(() => "axe" in globalThis)) await page.evaluate(axe.source);
   return await page.evaluate(async ({ part, rules }) => {
@@ -147,7 +159,7 @@ async function violationsOf(page: Page, part: string, rules?: string[]): Promise
       readonly id: string;
       readonly nodes: readonly { readonly html: string; readonly failureSummary?: string }[];
     }
-    // Otherwise axe also describes every element that passes.
+    // Without `resultTypes`, axe would also describe every element that passes.
     const found = await axe.run(part, { resultTypes: ["violations"], runOnly: rules });
     return found.violations.map(({ id, nodes }) =>
       `${id} ×${nodes.length}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`
@@ -155,7 +167,10 @@ async function violationsOf(page: Page, part: string, rules?: string[]): Promise
   }, { part, rules });
 }
 
-/** Checks a light page, and then its dark colours: the scheme changes nothing else. */
+/**
+ * Checks a page fully in the light scheme, and then only its colours in the dark scheme, which
+ * changes nothing else.
+ */
 export async function checkLightAndDark(page: Page, name: string, part = "html"): Promise<void> {
   await checkPage(page, name, part);
   await page.emulateMedia({ colorScheme: "dark" });
@@ -165,13 +180,14 @@ export async function checkLightAndDark(page: Page, name: string, part = "html")
 }
 
 /**
- * Asserts that axe finds no violation, that the page is not too wide, and that neither commands nor, in a wide
- * window, a cluster's tables are cut off.
- * Where the rest of the page has been checked, `part` selects what axe looks at.
+ * Asserts that axe finds no violation, that the page is not too wide, and that no command is cut
+ * off. In a wide window, a cluster's tables must not be cut off either. If the rest of the page has
+ * already been checked, `part` limits what axe examines.
  */
 export async function checkPage(page: Page, name: string, part = "html"): Promise<void> {
   assert.deepEqual(await violationsOf(page, part), [], name);
-  // axe sees one instant, and a text whose colours fade can be unreadable at another.
+  // Colour transitions are rejected: axe checks one instant, and fading text can be unreadable at
+  // another.
   const fading = await page.evaluate(() =>
     [...document.querySelectorAll("body *")].filter((element) => {
       const { transitionProperty, transitionDuration } = getComputedStyle(element);
@@ -187,7 +203,7 @@ export async function checkPage(page: Page, name: string, part = "html"): Promis
     scrollWidth <= clientWidth,
     `${name}: content ${scrollWidth}, window ${clientWidth} px`,
   );
-  // Node ids stay as they are, also at the start of a sentence: "N3" would look like N = 3.
+  // Node ids must not be capitalised, even at the start of a sentence: "N3" would look like N = 3.
   assert.doesNotMatch(await page.innerText("body"), /\bN\d+\b/, name);
   if (clientWidth >= 1280) {
     for (

@@ -38,7 +38,7 @@ browserTest(
       const list = await page.locator("#key-place li.primary").allInnerTexts();
       assert.equal(list.length, 3);
       const first = (list[0] as string).trim().split(/\s+/).at(-1) as string;
-      // The stage shows the same list, and where the put has stored its version.
+      // The stage must show the same preference list, and which nodes store the put's version.
       assert.equal(await page.locator(".stage-node.is-owner").count(), 3);
       const disc = page.locator(`.disc[aria-label^="${first}, up, owner, holds hello; number 1 "]`);
       await disc.waitFor();
@@ -54,7 +54,8 @@ browserTest(
       await page.waitForSelector(`.disc[aria-label^="${first}, down"]`);
       await openTab(page, "membership");
       await page.waitForSelector("tr.is-killed .state-killed");
-      // The other nodes come to believe that it is down, by phi or by failed calls.
+      // The other nodes come to believe that the killed node is down, through phi or through failed
+      // calls.
       await page.waitForSelector("tr.is-killed .suspected");
       assert.match(await page.innerText(".drawer p.suspected"), /believes? it is down/);
 

@@ -1,4 +1,4 @@
-/** The cluster that `deno task start` brings along, in a real browser. */
+/** Tests the demo cluster of `deno task start` in a real browser. */
 import assert from "node:assert/strict";
 import { runOwn } from "../support/programs.ts";
 import { until } from "../support/until.ts";
@@ -24,8 +24,8 @@ testInBrowser("the demo cluster", [], {
     await hydrated(page);
     await put(page, "colour", "teal");
     await putSibling(page, "orange");
-    // If a node is suspected for a moment, a fallback takes its writes. A sloppy quorum then does not
-    // guarantee that the next read returns both; it only does so in the end.
+    // If a node is suspected for a moment, a stand-in takes its writes. With a sloppy quorum the
+    // next read may then miss a sibling, so the read is repeated.
     await until("both siblings are read", async () => {
       await get(page);
       return await page.isVisible("text=2 siblings of colour");
@@ -47,13 +47,13 @@ testInBrowser("the demo cluster", [], {
     assert.equal(await page.locator(".picture-arrow").count(), 2, "one write replaced both");
     await page.click("#quorums-tab");
 
-    // The feed has the requests too.
+    // The event feed must list the requests too.
     await page.waitForSelector(".feed-text:has-text('put colour: ok')");
     await page.click("[aria-label='Close what is selected']");
     await page.click(".feed button:text-is('answers') >> nth=0");
     await page.waitForSelector(".drawer .request-times");
 
-    // The request is shown again on the ring, also with the keyboard alone.
+    // The request can be replayed on the ring, even with the keyboard alone.
     const isDrawn = async () => await page.locator(".flight").count() > 0;
     await page.focus(".time-bar input");
     await page.keyboard.press("Home");

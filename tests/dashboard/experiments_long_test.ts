@@ -30,15 +30,17 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       await page.click("text=What share of gets and puts is served as nodes fail");
       await page.waitForURL("**/experiments/availability");
       await hydrated(page);
-      // The server checks what is typed, and the error is at its field.
+      // The server validates the input, and the page shows the error at the field.
       await page.fill('[name="set.nodes"]', "1000");
       await page.waitForSelector('[name="set.nodes"][aria-invalid="true"]');
       assert.match(await page.innerText(".field-error"), /from 1 to 100: it is '1000'/);
       await page.fill('[name="set.nodes"]', "9");
-      // The first point is done soon, and all take long enough for a slow browser to stop the run.
+      // These settings make the first point finish soon, and the whole run last long enough for a
+      // slow browser to stop it.
       await page.fill('[name="set.rounds"]', "1");
       await page.fill('[name="set.operations"]', "4000");
-      // The server's answer to the field before has as many points.
+      // Wait for the new command first: the server's answer to the previous field has the same
+      // number of points.
       await page.waitForSelector('.bench-result .curl:has-text("operations=4000")');
       await page.waitForSelector("text=42 points");
       assert.match(
@@ -69,7 +71,7 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       await setHidden(page, false);
       await reaches(page, "stopped");
 
-      // A smaller run with the same parameters otherwise, from the same form.
+      // Start a smaller run from the same form, with the other parameters unchanged.
       await page.click("text=Change and run again");
       await hydrated(page);
       assert.equal(await page.inputValue('[name="set.nodes"]'), "9");
@@ -129,11 +131,12 @@ Deno.test("axe finds no violation on any page of the experiments, in each of the
         }
       }
     };
-    // The pages that show run 3 come first, since it takes every core while it runs.
+    // The pages that show run 3 are checked first, so that the run, which uses every core, can be
+    // stopped early.
     await checkPages(["/experiments", "/runs", "/runs/3"]);
     await post("/api/runs/3/stop", {});
     await checkPages(["/runs/1", "/runs/4", "/runs/compare?run=1&run=2"]);
-    // So few trials miss the model's curve.
+    // With so few trials, the results miss the model's curve.
     await post("/api/runs", {
       experiment: "three-ways",
       set: { trials: 100, modelTrials: 10_000, quorums: "3/1/2" },

@@ -18,10 +18,12 @@ import type { LaunchedCluster } from "../../server/clusters/launched_cluster.ts"
 type Change = { readonly node: NodeProcess; readonly before: NodeState };
 
 export interface FakeNodes {
-  /** The requests to nodes, as `METHOD url`. */
+  /** The requests that were sent to nodes, each as `METHOD url`. */
   readonly asked: string[];
   readonly requests: Request[];
-  /** Answers REST requests except the dashboard's polls; the default is 404. */
+  /**
+   * Answers the REST requests to nodes, except the dashboard's polls. By default it answers 404.
+   */
   answer: (request: Request) => Response | Promise<Response>;
   readonly fetch: typeof fetch;
 }

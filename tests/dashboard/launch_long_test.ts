@@ -1,4 +1,7 @@
-/** The launch form in a real browser: every setting reaches the nodes, with the keyboard alone. */
+/**
+ * Tests the launch form in a real browser: it works with the keyboard alone, and every setting
+ * reaches the nodes.
+ */
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { askRoute } from "../../lib/client/node_requests.ts";
@@ -32,7 +35,10 @@ async function openGroup(page: Page, group: string): Promise<void> {
   await page.keyboard.press("Enter");
 }
 
-/** What a node says about itself; the network between nodes is not part of the configuration. */
+/**
+ * Returns the settings that a node reports about itself. The network between nodes is not part of
+ * its `config`.
+ */
 async function statusOf(url: string) {
   const { config, loss, members } = await askRoute(url, "GET /status", { timeoutMs: 10_000 });
   return { config, loss, members: members.map(({ weight, zone }) => [weight, zone]) };
@@ -101,7 +107,7 @@ Deno.test("a cluster is launched with settings of every group, copied, stopped, 
       Array(3).fill("running"),
     );
 
-    // Deleting asks first: the button is behind another one.
+    // Deleting needs a confirmation: the delete button is hidden until another button is clicked.
     const destroy = plain.locator("text=Delete mine with its data");
     assert.equal(await destroy.isVisible(), false);
     await plain.click("summary[aria-label='Delete mine …']");
@@ -122,7 +128,7 @@ Deno.test("errors are at their fields, and axe finds nothing, in light and dark,
       await page.fill("[name=weights]", "1,2");
       await page.fill("[name=pr]", "4");
       await page.click("text=Start the cluster");
-      // The server has answered with the same form: the groups with errors are open.
+      // The server answers with the same form, in which the groups that have errors are expanded.
       await page.waitForSelector("#weights-error");
       await hydrated(page);
       assert.match(await page.innerText("#weights-error"), /one for each of the 5 nodes/);

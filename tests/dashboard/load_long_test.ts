@@ -10,7 +10,7 @@ Deno.test("load: live figures while a node is killed, then a histogram of gets a
       viewport: { width: 1366, height: 768 },
     });
     await hydrated(page);
-    // It runs until it is stopped, however slow this machine is.
+    // The load lasts an hour, so it runs until the test stops it, however slow this machine is.
     await startLoad(page, { seconds: "3600", keyCount: "50", name: "evening" });
     await page.waitForSelector(".load-results svg[aria-label='Latency over time']");
     const killing = await fetch(`${dashboard.url}/api/clusters/demo/nodes/n5/kill`, {

@@ -1,4 +1,7 @@
-/** Every tab of a cluster's page, and the pages around it, in four looks. */
+/**
+ * Checks every tab of a cluster's page, and the pages around it, in four combinations of window
+ * size and colour scheme.
+ */
 import assert from "node:assert/strict";
 import { jsonInit } from "../../contract/ask_api.ts";
 import { TABS } from "../../islands/cluster/cluster_model.ts";
@@ -23,7 +26,8 @@ Deno.test("axe finds no violation, and no content is too wide, in light, dark an
     });
     assert.equal(killing.status, 200);
     await killing.body?.cancel();
-    // So that the Membership tab has a decision, and the plots have the nodes.
+    // Autoscaling is turned on so that the Membership tab has a decision to show, and the plots
+    // include the nodes.
     const scaling = await fetch(
       `${dashboard.url}/api/clusters/demo/autoscale`,
       jsonInit("PUT", { nodesMin: 5, nodesMax: 8, dryRun: true }),
@@ -48,7 +52,7 @@ Deno.test("axe finds no violation, and no content is too wide, in light, dark an
       await hydrated(page);
       await put(page, name, "one");
       await putSibling(page, "two");
-      // With a node down, fallbacks take its writes, so a read may return both only in the end.
+      // While a node is down, stand-ins take its writes, so the first reads may miss a sibling.
       await until("both siblings are read", async () => {
         await get(page);
         return await page.isVisible(".siblings");

@@ -16,11 +16,14 @@ async function act(page: Page, label: string, id: string, state: string): Promis
   await page.waitForSelector(`.disc[aria-label^='${id}, ${state}']`);
 }
 
-/** Ranges as a finding words them. */
+/** Formats a set of ranges in the words that a finding uses. */
 const keysOf = ({ ranges, share }: { ranges: number; share: number }) =>
   `${formatShare(share)} of the keys (${plural(ranges, "range")})`;
 
-/** The ranges that only these nodes own, as the page words them, and a key of one of them. */
+/**
+ * Returns the page's wording for the ranges that only the nodes `ids` own, and a key in one of
+ * those ranges.
+ */
 async function ownedBy(api: string, ids: string[]) {
   const detail: ClusterDetail = await (await fetch(api)).json();
   const ring = new Ring(detail.ring!, detail.config.n);
@@ -34,7 +37,7 @@ async function ownedBy(api: string, ids: string[]) {
   return { extent: formatRanges(owned), keys: keysOf(owned), key };
 }
 
-/** The nodes with arcs in the ring's drawing, by their fill. */
+/** Returns the fill colours of the arcs in the ring's drawing. Each colour identifies a node. */
 async function ownersOf(page: Page): Promise<ReadonlySet<string | null>> {
   return new Set(
     await page.locator(".stage .arc").evaluateAll((arcs) =>
@@ -55,7 +58,7 @@ Deno.test("a node is planned, added and shown with its partitions, and another o
     await page.waitForSelector(".stage .arc");
     assert.equal((await ownersOf(page)).size, 5);
     assert.equal(await page.locator(".stage .ghost").count(), 0);
-    // By keyboard: the plan gets the focus when it appears.
+    // This step uses the keyboard, to check that the plan gets the focus when it appears.
     await page.focus("button:text-is('Add a node')");
     await page.keyboard.press("Enter");
     await page.waitForSelector("#plan-title:focus");
@@ -87,7 +90,8 @@ Deno.test("a node is planned, added and shown with its partitions, and another o
     await page.waitForSelector(".feed-text:has-text('n6 is a member')");
     await page.waitForSelector(".kind-membership .feed-text:has-text('→ n6')");
 
-    // A running node hands its data over. It cannot be replaced.
+    // A running node can be removed, and hands its data over. Only a node that is down can be
+    // replaced.
     await page.click(".nodes .node-name:has-text('n2')");
     await page.waitForSelector(inMenu("Remove"));
     assert.equal(await page.locator(inMenu("Replace")).count(), 0);

@@ -1,4 +1,7 @@
-/** What a cluster's page says and does when things have ended: the dashboard, the cluster, its nodes. */
+/**
+ * Tests what a cluster's page shows and does after the dashboard, the cluster or its nodes have
+ * ended.
+ */
 import assert from "node:assert/strict";
 import { startDashboard } from "./dashboard_process.ts";
 import { checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
@@ -20,7 +23,8 @@ Deno.test("a dashboard is killed and started again under an open page", async ()
 
     const { port } = new URL(dashboard.url);
     await using second = await startDashboard(["--no-cluster", "--port", port]);
-    // Its scripts are bundled while it starts; ending it before that would be another test.
+    // Wait until the second dashboard has bundled its scripts. Stopping it before that would test
+    // something else.
     await (await fetch(second.url)).text();
     await page.waitForSelector(".trouble:has-text('has no cluster demo any more')");
     const colourOf = (part: string) => page.$eval(part, (each) => getComputedStyle(each).color);
@@ -34,7 +38,7 @@ Deno.test("a dashboard is killed and started again under an open page", async ()
     await page.waitForSelector(".trouble:has-text('This is a new cluster of the same name')");
     await page.waitForSelector(".connection-live");
     assert.equal(await page.locator(".stage-node").count(), 3);
-    // What was typed is still there.
+    // The form must still hold what was typed before the outage.
     await page.click(".key-form [value=put]");
     await page.waitForSelector(".outcome h3:text-is('Stored: kept')");
   });
@@ -52,7 +56,7 @@ Deno.test("all nodes are stopped and restarted; one that cannot start says why",
     assert.equal(await page.innerText(".connection"), "stopped");
     await checkPage(page, "no node is running");
 
-    // Another program has taken the port of n1.
+    // Occupy the port of n1, as another program might.
     const { nodes } = await (await fetch(`${dashboard.url}/api/clusters/demo`)).json();
     using _taken = Deno.listen({ hostname: "127.0.0.1", port: Number(new URL(nodes[0].url).port) });
     await page.click(".trouble button:text-is('Restart all')");

@@ -13,7 +13,7 @@ import { SeededRandom } from "../../lib/random/seeded.ts";
 
 type RequestEvent = Extract<ProtocolEvent, { type: "request" }>;
 
-/** A get of `k` through n1 with R = 2 and three replicas. */
+/** Returns the event of a get of `k` through n1, with R = 2 and three replicas. */
 export function requestEvent(change: Partial<RequestEvent> = {}): RequestEvent {
   return {
     type: "request",
@@ -33,7 +33,7 @@ export function requestEvent(change: Partial<RequestEvent> = {}): RequestEvent {
   };
 }
 
-/** A finished run of puts or gets with these latencies, in ms. */
+/** Returns a finished load run of puts or gets with these latencies, in milliseconds. */
 export function runOf(run: number, operation: "get" | "put", latencies: number[]): LoadRunView {
   const tally = new Tally();
   for (const ms of latencies) tally.count("ok", ms);
@@ -72,7 +72,7 @@ export function runOf(run: number, operation: "get" | "put", latencies: number[]
       absent: 0,
       missed: 0,
       unsent: 0,
-      // One request a second.
+      // The run has one request per second.
       points: figures.map((figure, i) => ({
         atSeconds: i,
         seconds: 1,
@@ -85,7 +85,7 @@ export function runOf(run: number, operation: "get" | "put", latencies: number[]
   };
 }
 
-/** The status of an idle node. */
+/** Returns the status of an idle node, with `change` applied. */
 export function nodeStatus(change: Partial<NodeStatus> = {}): NodeStatus {
   return {
     ready: true,
@@ -117,7 +117,7 @@ const members = ["n1", "n2", "n3"].map((id) => ({ id, weight: 1 }));
 const plan = { partitioning: config.partitioning, partitions: 16, tokensPerNode: 1, n: config.n };
 const ring = makeInitialRing(members, plan, SeededRandom.from(1));
 
-/** A node as the API shows it. */
+/** Returns a node as the API shows it, with `change` applied. */
 export function nodeView(id: string, change: Partial<NodeView> = {}): NodeView {
   const url = "http://127.0.0.1:1";
   return {
@@ -133,7 +133,7 @@ export function nodeView(id: string, change: Partial<NodeView> = {}): NodeView {
   };
 }
 
-/** A running cluster of three nodes. */
+/** Returns a running cluster of three nodes, with `change` applied. */
 export function clusterDetail(change: Partial<ClusterDetail> = {}): ClusterDetail {
   return {
     lost: null,

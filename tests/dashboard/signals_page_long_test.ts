@@ -6,7 +6,7 @@ import { checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
 /** The content security policy would block axe; its results do not depend on the policy. */
 const FOR_AXE = { bypassCSP: true, viewport: { width: 1280, height: 720 } };
 
-/** Waits until the value beside a line's name matches. */
+/** Waits until the value that a plot's legend shows beside `label` matches `value`. */
 async function waitForValue(page: Page, label: string, value: RegExp): Promise<void> {
   await page.locator(".time-values div").filter({ hasText: label })
     .locator("dd").filter({ hasText: value }).waitFor();
@@ -16,7 +16,7 @@ async function press(page: Page, keys: readonly string[]): Promise<void> {
   for (const key of keys) await page.keyboard.press(key);
 }
 
-/** From a phone to a large screen, light and dark. */
+/** Checks the page at window sizes from a phone to a large screen, in light and dark schemes. */
 async function checkLooks(page: Page, name: string): Promise<void> {
   for (
     const [width, height, colorScheme] of [
@@ -26,13 +26,16 @@ async function checkLooks(page: Page, name: string): Promise<void> {
     ] as const
   ) {
     await page.setViewportSize({ width, height });
-    // Without motion colours change at once.
+    // Reduced motion makes the colours change at once, without a transition.
     await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
     await checkPage(page, `${name}, ${colorScheme}, ${width} wide`);
   }
 }
 
-/** The cell of what the nth node believes of another. */
+/**
+ * Returns the selector of the table cell that shows what node number `node` believes about node
+ * number `of`.
+ */
 const belief = (node: number, of: number) =>
   `.beliefs tbody tr:nth-child(${node}) td:nth-child(${of + 1})`;
 
@@ -42,7 +45,8 @@ Deno.test("two nodes are cut off from each other, come to believe it, and find e
     const page = await open("/clusters/demo", FOR_AXE);
     await hydrated(page);
     const text = "n1 and n4 are cut off from each other";
-    // By keyboard: the last tab, and in its form the fourth field, the other node.
+    // Use the keyboard to open the last tab, and to reach its form's fourth field, which names the
+    // other node.
     await page.focus("#keys-tab");
     await press(page, ["End", "Tab", "Tab", "Tab", "Tab", "Tab"]);
     await page.keyboard.type("n4");
@@ -54,7 +58,8 @@ Deno.test("two nodes are cut off from each other, come to believe it, and find e
     assert.equal(await page.locator(".stage .fault-line").count(), 1);
     await checkLooks(page, "a fault");
 
-    // A belief needs three unanswered calls. Gossip picks its peers at random, and may take long to make them.
+    // A node believes a peer down after three unanswered calls. Gossip picks peers at random and
+    // may take long to make them, so requests speed that up.
     await Promise.all(["n1", "n4"].flatMap((node) =>
       Array.from({ length: 64 }, async (_, i) => {
         await (await fetch(`${dashboard.url}/api/clusters/demo/kv/k${i}?node=${node}`)).text();
@@ -100,7 +105,7 @@ Deno.test("hints for dead nodes grow on the plots and in the list, and drain whe
     await page.locator(".hint-queues tr", { hasText: /^n1n2\d/ }).waitFor();
     await checkLooks(page, "hints");
 
-    // A page that is opened now shows the same past.
+    // A page that is opened later must show the same history.
     const later = await open("/clusters/demo", { ...FOR_AXE, colorScheme: "dark" });
     await hydrated(later);
     await later.locator(".time-marks .mark-fault").nth(1).waitFor({ state: "attached" });

@@ -1,4 +1,7 @@
-/** `task start` with a demo cluster that cannot start: terminal, API and page give the same reason. */
+/**
+ * Tests `task start` with a demo cluster that cannot start: the terminal, the API and the page must
+ * give the same reason.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,4 +1,7 @@
-/** Sweeps as an indexed Job and a Slurm array run them. `slurm_outside_test.ts` has a real Slurm. */
+/**
+ * Runs sweeps the way a Kubernetes indexed Job and a Slurm array would. `slurm_outside_test.ts`
+ * uses a real Slurm.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { shardOf } from "../../cli/shards.ts";
@@ -60,7 +63,10 @@ Deno.test("the arguments of deploy/batch/job.yaml run the last of its shards", (
     assert.ok(result.rows.length > 0);
   }));
 
-/** Runs the tasks of an array with Slurm's variables. Gives each task's shard, or its error. */
+/**
+ * Runs the tasks of an array with the variables that Slurm would set. Returns each task's shard, or
+ * its error.
+ */
 async function submit(dir: string, ids: readonly number[], step = 1): Promise<string[]> {
   const stub = '#!/bin/sh\nfor out; do :; done\necho "$out"; env | grep ^SLURM_ARRAY_TASK_\n';
   await Deno.writeTextFile(join(dir, "dynamo"), stub, { mode: 0o755 });
@@ -111,7 +117,7 @@ Deno.test("sweep.sbatch: a part of an unknown array is refused, and spoils nothi
   withDirectory(async (dir) => {
     await assertRefused(submit(dir, [2]), /would run the whole sweep/);
     await assertRefused(submit(dir, [1, 2, 5]), /with gaps/);
-    // As a sweep leaves it that was submitted with a script that notes no array.
+    // This imitates a sweep whose submitting script wrote no `.array` file.
     await Deno.mkdir(join(dir, "out/3"), { recursive: true });
     await assertRefused(submit(dir, [1]), /out\/3 is of another array/);
     assert.deepEqual(await submit(dir, [1, 2, 3]), ["1/3", "2/3", "3/3"]);

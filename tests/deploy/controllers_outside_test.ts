@@ -1,7 +1,8 @@
 /**
- * Kubernetes' own scheduler and controllers act on the files in `deploy/`. The machines exist only as
- * objects, and the test reports the pods' states in place of a kubelet. This needs `kube-scheduler` and
- * `kube-controller-manager` on the PATH, and what `deploy_outside_test.ts` needs.
+ * Runs Kubernetes' real scheduler and controllers on the files in `deploy/`. The machines exist
+ * only as API objects, and the test reports the pods' states in place of a kubelet. This needs
+ * `kube-scheduler` and `kube-controller-manager` on the PATH, and the programs that
+ * `deploy_outside_test.ts` needs.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -96,7 +97,7 @@ async function rollsOneByOne(objects: Objects): Promise<void> {
       return Number(updated) === done + 1 &&
         await objects.field(`pod/${pod}`, ".spec.nodeName") !== "";
     });
-    // It runs, and its probe fails.
+    // The pod is reported as running but not ready, as if its probe failed.
     await objects.report(pod, { phase: "Running" });
     await allowed("0");
     assert.deepEqual(await ending(), []);
@@ -123,7 +124,8 @@ async function repeatsOnlyInterruptedShards(objects: Objects): Promise<void> {
   await end(0, 1);
   await end(1, 2);
   await end(2, 137);
-  // More evictions than a shard has attempts, whatever its exit code is then.
+  // Shard 3 is evicted more often than it may be retried. An eviction must not count, whatever the
+  // exit code.
   for (const code of [130, 143, 137, 1, 143]) {
     await end(3, code, [{ type: "DisruptionTarget", status: "True" }]);
   }

@@ -1,4 +1,7 @@
-/** Reads the files in `deploy/`, and tells what each engine would start from them. */
+/**
+ * Reads the files in `deploy/`, and works out the command that Compose, Kubernetes or systemd would
+ * start from them.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -6,9 +9,9 @@ import { PROJECT } from "../support/sources.ts";
 
 type Variables = Record<string, string>;
 
-/** One node, with the hosts and paths that the files give. */
+/** How one node is started, with the hosts and paths that the deployment files specify. */
 export interface Launch {
-  /** The name at which its peers reach it. */
+  /** The host name at which peers reach the node. */
   readonly host: string;
   readonly command: readonly string[];
   readonly env: Variables;
@@ -23,13 +26,13 @@ interface PodVariable {
 export const deployFile = (name: string): string =>
   Deno.readTextFileSync(join(PROJECT, "deploy", name));
 
-/** A copy of the text with a mistake in it. */
+/** Returns `text` with `right` replaced by `wrong`. Fails if `text` does not contain `right`. */
 export function broken(text: string, right: string, wrong: string): string {
   assert.ok(text.includes(right), `there is no '${right}' to break`);
   return text.replace(right, wrong);
 }
 
-/** The rest of each line that begins with `start`. */
+/** Returns the rest of each line that begins with `start`. */
 export function linesAfter(start: string, text: string): string[] {
   return text.split("\n").filter((line) => line.startsWith(start))
     .map((line) => line.slice(start.length));
@@ -49,7 +52,10 @@ function inImage(host: string, args: readonly string[], env: Variables): Launch 
   };
 }
 
-/** `shell` has the variables of the user who runs Compose. */
+/**
+ * Returns the nodes that Compose would start. `shell` holds the environment variables of the user
+ * who runs Compose.
+ */
 export function composeLaunches(shell: Variables): (Launch & { healthcheck: string[] })[] {
   const text = deployFile("compose.yaml")
     .replaceAll(/\$\{(\w+):\?.*\}/g, (_, name) => shell[name] ?? assert.fail(name));
@@ -81,12 +87,15 @@ export function unitLaunch(id: string): Launch {
   return {
     host: `${id}.example.com`,
     command: command.split(" "),
-    // systemd does not search the PATH of the service, but the test must.
+    // systemd does not search the service's PATH for the program, but this test has to.
     env: { PATH: "/opt/dynamo/bin:$PATH", ...variablesIn(lines), DYNAMO_ID: id },
   };
 }
 
-/** Runs a program to its end. The output has both streams. */
+/**
+ * Runs a program to completion. Returns whether it succeeded, and its standard output and error
+ * together.
+ */
 export async function verdictOf(
   program: string,
   args: string[],

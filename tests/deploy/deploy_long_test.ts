@@ -1,6 +1,7 @@
 /**
- * The command lines and variables in `deploy/` make a cluster. They run as processes, on the package that
- * the container file's own line installs. Each node gets a loopback address, and a directory for its paths.
+ * Tests that the command lines and variables in `deploy/` start a working cluster. The nodes run as
+ * plain processes, from the package that the Dockerfile's own install command installs. Each node
+ * gets a loopback address, and a directory that its paths are mapped into.
  */
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
@@ -22,7 +23,7 @@ import { runTask, type Task } from "../support/new_machine.ts";
 const SECRET = "a-secret-of-tests";
 const TOKEN = "a-token-of-tests";
 const PREFIX = "/opt/dynamo";
-/** No directory can be made here, as on a read-only root. */
+/** A path at which no directory can be created, as on a read-only root file system. */
 const UNWRITABLE = "/proc/none";
 
 /** The machines of one cluster. Nodes are named by their index in `launches`. */
@@ -31,7 +32,7 @@ class Machines implements AsyncDisposable {
   private readonly tasks = new Map<number, Task>();
   private readonly client: Deno.HttpClient;
 
-  /** `root` has the package and the credentials. */
+  /** `root` is the directory that holds the installed package and the credentials. */
   constructor(
     private readonly root: string,
     private readonly launches: readonly Launch[],
@@ -45,7 +46,10 @@ class Machines implements AsyncDisposable {
     return `${this.scheme}://${addressOf(node)}:${this.port}`;
   }
 
-  /** Replaces the hosts, the port and the paths in a text that this node is given. */
+  /**
+   * Replaces the hosts, the port and the paths in one of the node's arguments or variables with
+   * local ones.
+   */
   mapped(node: number, text: string): string {
     const own = text.replaceAll(/\b(0\.0\.0\.0|127\.0\.0\.1)\b/g, addressOf(node));
     return this.launches
@@ -70,7 +74,7 @@ class Machines implements AsyncDisposable {
     this.tasks.set(node, runTask("env", { args, cwd: "/", env: {} }));
   }
 
-  /** An engine signals only the process that it has started. */
+  /** Signals only the node's top process, as a container engine or systemd would. */
   signal(node: number, signal: Deno.Signal): void {
     Deno.kill(this.tasks.get(node)?.pid ?? assert.fail(), signal);
   }
@@ -93,7 +97,7 @@ class Machines implements AsyncDisposable {
       .catch((error) => assert.fail(`${error.message}\n${this.tasks.get(node)?.stderr()}`));
   }
 
-  /** Writes a key with a token, and reads it from all three replicas after a restart of one. */
+  /** Writes a key using the token, restarts one node, and reads the key from all three replicas. */
   async assertServes(): Promise<void> {
     for (const node of [0, 1, 2]) await this.untilOk(node, "/ready?quorum");
     const put = { method: "PUT", body: "hello" };
@@ -169,7 +173,7 @@ async function runPods(root: string): Promise<void> {
   });
   assert.deepEqual(await machines.call(3, "/kv/greeting"), [200, "hello"]);
 
-  // A rollout: the probe of each new pod passes, and the pod then serves.
+  // Imitate a rollout: each new pod must pass its readiness probe, and then serve.
   const probe = container.readinessProbe.httpGet.path;
   for (const pod of [3, 2, 1, 0]) {
     await machines.stop(pod);
@@ -178,7 +182,8 @@ async function runPods(root: string): Promise<void> {
     assert.deepEqual(await machines.call(pod, "/kv/greeting"), [200, "hello"]);
   }
 
-  // A pod that starts without peers holds a rollout up, and one that has served stays in the Service.
+  // A pod that starts without peers must block a rollout, and a pod that has already served must
+  // stay in the Service.
   await Promise.all([0, 1, 2].map((pod) => machines.stop(pod)));
   await until(
     "no quorum is left",

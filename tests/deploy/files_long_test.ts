@@ -1,4 +1,7 @@
-/** The container file and the systemd unit pass their own tools. This needs `systemd-analyze`. */
+/**
+ * Checks the Dockerfile and the systemd unit with the tools for their formats. This needs
+ * `systemd-analyze`.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { validate } from "dockerfile-utils";
@@ -18,12 +21,12 @@ Deno.test("deploy: systemd-analyze accepts the unit, and no broken copy", () =>
   withDirectory(async (directory) => {
     const verify = async (unit: string) => {
       const path = join(directory, "dynamo.service");
-      // The program must exist.
+      // systemd-analyze requires the unit's program to exist, so `true` replaces `dynamo`.
       await Deno.writeTextFile(path, broken(unit, "ExecStart=dynamo", "ExecStart=true"));
       return await verdictOf("systemd-analyze", ["verify", path]);
     };
     const unit = deployFile("systemd/dynamo.service");
-    // The exit code is 0 also with an unknown key.
+    // The output is checked too, because systemd-analyze exits with 0 even for an unknown key.
     assert.deepEqual(await verify(unit), { success: true, output: "" });
     assert.match((await verify(broken(unit, "KillMode", "KilMode"))).output, /KilMode/);
     assert.match((await verify(broken(unit, "=on-failure", "=often"))).output, /often/);

@@ -9,7 +9,7 @@ import { runTask } from "../support/new_machine.ts";
 
 export type Kubectl = (...args: string[]) => ReturnType<typeof verdictOf>;
 
-/** Runs etcd and an API server on loopback, with a key and a token of their own. */
+/** Runs etcd and a Kubernetes API server on loopback, with a newly created key and token. */
 export async function withApiServer(
   cwd: string,
   work: (kubectl: Kubectl) => Promise<void>,
@@ -57,7 +57,7 @@ export async function withApiServer(
     "--service-account-issuer=test",
     "--service-account-key-file=accounts.key",
     "--service-account-signing-key-file=accounts.key",
-    // No kubelet would lift this taint.
+    // This plugin would taint new machines, and there is no kubelet to remove the taint.
     "--disable-admission-plugins=TaintNodesByCondition",
   ]);
   running.defer(server.end);
@@ -67,7 +67,10 @@ export async function withApiServer(
   await work(kubectl);
 }
 
-/** Also runs the scheduler, and the controllers that the files in `deploy/` need. */
+/**
+ * Like {@link withApiServer}, but also runs the scheduler and the controllers that the files in
+ * `deploy/` need.
+ */
 export function withControlPlane(
   cwd: string,
   work: (kubectl: Kubectl) => Promise<void>,

@@ -14,9 +14,12 @@ import { PROJECT } from "../support/sources.ts";
 import { assertAsCommented, commandsIn, DocsShell, DYNAMO } from "./docs_shell.ts";
 
 const PAGES = await pages();
-/** Its commands need the accidents that `recovery_long_test.ts` causes. */
+/**
+ * The page that is not run here: its commands need the failures that `recovery_long_test.ts`
+ * causes.
+ */
 const RUNBOOK = "docs/recovery.md";
-/** These would fetch packages, or need the clone. */
+/** Matches commands that would fetch packages, or that need a clone of the repository. */
 const NEEDS_MORE = /(?:^|[\s(])(?:npx|npm|git|sudo|deno task) /;
 const FOREIGN_URL = /\/\/(?!(?:127\.0\.0\.1|localhost):\d{4}\b)\w/;
 
@@ -34,7 +37,8 @@ async function runPage({ blocks }: Page): Promise<void> {
         try {
           assertAsCommented(command, outcome);
         } catch (error) {
-          // A node in the background may have ended, and only its own output says why.
+          // Add all output to the error: a background node may have exited, and only its own output
+          // says why.
           error.message += `\nThe output of all commands:\n${shell.transcript}`;
           throw error;
         }
@@ -55,7 +59,7 @@ Deno.test("docs: a page fails if a command does not do what it says", async () =
   await assert.rejects(run("dynamo node\ncurl http://127.0.0.1:9101/kv/none"), /status 404/);
 });
 
-/** The help of a task, or of the `dynamo` command with that name. */
+/** Returns the help text of a task, or of the `dynamo` command with that name. */
 async function helpOf(words: readonly string[], isTask: boolean): Promise<string> {
   const [deno, ...dynamo] = DYNAMO;
   const args = [...isTask ? ["task"] : dynamo, ...words, "--help"];

@@ -1,6 +1,7 @@
 /**
- * A shell that runs the commands of a page as its reader would: in order, in one directory, and with
- * `dynamo` on the path. A server goes to the background once it is ready, and fixed ports become free ones.
+ * A shell that runs a page's commands as its reader would: in order, in one directory, and with
+ * `dynamo` on the PATH. A server is moved to the background once it is ready, and fixed ports are
+ * replaced by free ones.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -22,7 +23,10 @@ const SERVERS: Readonly<Record<string, { port: number; ready: string }>> = {
   "cluster": { port: 9100, ready: 'Ctrl-C ends\\|"ready":true' },
   "node": { port: 9101, ready: '"ready":true' },
 };
-/** Pages give clusters ports from here on. They must stay consecutive. */
+/**
+ * The first of the ports that pages use for nodes. The free ports that replace them must be
+ * consecutive too.
+ */
 const FIRST_NODE_PORT = 9100;
 const NODE_PORTS = 20;
 const FIXED_PORT = /(?<=(?:127\.0\.0\.1|localhost):|--port[ =])\d{4}\b/g;
@@ -30,14 +34,17 @@ const COMMAND_MS_MAX = 180_000;
 
 const quoted = (text: string) => `'${text.replaceAll("'", "'\\''")}'`;
 
-/** The program and arguments that stand for `dynamo` in a clone. */
+/** The program and arguments that run `dynamo` from a clone. */
 export const DYNAMO = [
   Deno.execPath(),
   ...["run", "-A", "--cached-only", "--config", join(PROJECT, "deno.json")],
   join(PROJECT, "cli", "dynamo.ts"),
 ] as const;
 
-/** Splits a block into its commands, which may have several lines. Bash tells where one ends. */
+/**
+ * Splits a code block into commands, each of which may span several lines. Bash decides where a
+ * command ends.
+ */
 export async function commandsIn(code: string): Promise<string[]> {
   const commands: string[] = [];
   let open = "";
@@ -54,14 +61,18 @@ export async function commandsIn(code: string): Promise<string[]> {
   return commands;
 }
 
-/** A command must succeed, unless its comment expects `# 503` or `# exit code 1`. `# prints TEXT` is checked. */
+/**
+ * Asserts that a command succeeded, unless its trailing comment expects `# 503` or `# exit code 1`.
+ * With `# prints TEXT`, the output must contain TEXT.
+ */
 export function assertAsCommented(command: string, { exitCode, output, status }: Outcome): void {
   const comment = /\s# (.*)$/.exec(command)?.[1] ?? "";
   const report = `${command}\nexit code ${exitCode}, status ${status}:\n${output.slice(-2_000)}`;
   assert.equal(exitCode, Number(/^exit code (\d+)/.exec(comment)?.[1] ?? 0), report);
   const expected = /^[2-5]\d\d\b/.exec(comment)?.[0];
   if (status !== null && expected !== undefined) assert.equal(status, Number(expected), report);
-  // A nested curl that only fetches a context may meet siblings.
+  // Only a top-level curl must get a 2xx: a nested one that fetches a context may get 300 for
+  // siblings.
   else if (status !== null && command.startsWith("curl")) assert.ok(status < 300, report);
   assert.ok(output.includes(/^prints (.*)/.exec(comment)?.[1] ?? ""), report);
 }
@@ -88,7 +99,8 @@ export class DocsShell implements AsyncDisposable {
       stdin: "piped",
       stdout: "piped",
       stderr: "null",
-      // In a process group of its own, so that one signal reaches all that it has started.
+      // The shell gets its own process group, so that one signal reaches every process it has
+      // started.
       detached: true,
     }).spawn();
     this.input = this.bash.stdin.getWriter();
@@ -123,9 +135,9 @@ export class DocsShell implements AsyncDisposable {
     const server = Object.entries(SERVERS)
       .find(([words]) => new RegExp(`^dynamo ${words}\\b(?!.*--help)`, "s").test(command))?.[1];
     if (server === undefined) return `{ ${this.withFreePorts(command)}\n} >${log} 2>&1 </dev/null`;
-    // A node that is given its store remembers its port.
+    // A node that is started with `--kv` needs no `--port`, because its store remembers the port.
     const port = /--(port|kv)[ =]/.test(command) ? "" : ` --port ${server.port}`;
-    // The dashboard would keep its runs in the clone.
+    // Without `--data`, the dashboard would save its runs in the clone.
     const data = /^dynamo start(?!.*--data)/s.test(command) ? " --data dashboard" : "";
     const line = this.withFreePorts(command.replace(/(\s+&)?(\s+#.*)?$/, "") + port + data);
     const isReady = `grep -q ${quoted(server.ready)} ${log}`;

@@ -1,4 +1,4 @@
-/** The script in docs/history.md writes Elle's format for registers. */
+/** Tests that the script in docs/history.md writes Elle's format for registers. */
 import { deepEqual, equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { HistoryWriter } from "../../lib/simulation/workload/history_file.ts";

@@ -1,6 +1,6 @@
 /**
- * The programs of docs/http-api.md work as they stand. This needs Node.js, npm, and Python with
- * requests. `commands_long_test.ts` runs the page's curl commands.
+ * Tests that the programs in docs/http-api.md work as printed. This needs Node.js, npm, and Python
+ * with requests. `commands_long_test.ts` runs the page's curl commands.
  */
 import assert from "node:assert/strict";
 import { inDirectory, start } from "../../nodes/process/node_under_test.ts";
@@ -14,7 +14,7 @@ const { blocks } = pageOf(
 );
 const INSTALL = ["install", "--prefix=.", "--no-audit", "--ignore-scripts", "axios@1.23.0"];
 const RUNNERS = { js: ["node", "--input-type=module", "--eval"], python: ["python3", "-c"] };
-/** Its quotes make JSON so much longer that a sibling comes as `valueBase64`. */
+/** A value whose quotes make its JSON so much longer that the API returns it as `valueBase64`. */
 const QUOTED = `ü${'"'.repeat(1_000)}`;
 
 for (const [language, [program, ...flags]] of Object.entries(RUNNERS)) {

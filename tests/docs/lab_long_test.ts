@@ -1,9 +1,9 @@
-/** The stage does what the solutions of the lab in `docs/teaching.md` say. */
+/** Tests that the stage behaves as the solutions of the lab in `docs/teaching.md` say. */
 import assert from "node:assert/strict";
 import { figuresOf } from "../../islands/stage/figures.ts";
 import { staged } from "../../islands/stage/testing/time_machine.ts";
 
-/** The counts at the end of the traffic. */
+/** Runs traffic on the stage with these settings and actions, and returns the counts at its end. */
 async function counts(knobs: string, acts = ""): Promise<Record<string, number>> {
   const { machine } = await staged(`?${knobs}&acts=300.add.Ann_2300.traffic${acts}`);
   const figures = figuresOf(machine.main.value, 10_300_000);

@@ -1,4 +1,6 @@
-/** docs/design.md names the checkers, mutants and scopes of each guarantee: they must exist. */
+/**
+ * Tests that the checkers, mutants and scopes that docs/design.md names for each guarantee exist.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { CHECKERS } from "../../lib/simulation/checkers/mod.ts";

@@ -1,4 +1,4 @@
-/** docs/scenarios.md names all that a scenario can have. */
+/** Tests that docs/scenarios.md documents every field that a scenario can have. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { FAULT_KINDS } from "../../lib/faults/faults.ts";
@@ -14,7 +14,7 @@ const PARSERS = [
   "simulation/workload/workload_plan.ts",
   "simulation/workload/key_plan.ts",
 ];
-/** A parser asks for a field by name, as in `fields.number("atMs", …)`. */
+/** Matches the places where a parser reads a field by name, such as `fields.number("atMs", …)`. */
 const FIELD = /\b(?:fields|network|disk|node)\.\w+\(\s*"(\w+)"/g;
 
 const page = await Deno.readTextFile(join(PROJECT, "docs/scenarios.md"));

@@ -32,7 +32,8 @@ testInBrowser("the page that chooses", ["--no-cluster"], {
     await checkPage(page, "choose, narrow");
     await checkFirstScreen(page);
 
-    // Many slow nodes gossip for hours of virtual time, so this one waits for Run.
+    // These inputs need many slow nodes, which gossip for hours of virtual time. The page must not
+    // simulate that until Run is clicked.
     for (const [name, value] of Object.entries({ rate: "1", nodeRate: "1", keys: "20000000" })) {
       await page.fill(`[name=${name}]`, value);
     }

@@ -1,6 +1,7 @@
 /**
- * Islands as Fresh defines them. Fresh imports each file at the top of `islands/` on the server, takes
- * every exported function for a component, and sends a component's props to the browser.
+ * Tests that the islands follow Fresh's rules. Fresh imports each file at the top of `islands/` on
+ * the server, treats every exported function as a component, and sends a component's props to the
+ * browser.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -10,7 +11,7 @@ import { ISLANDS } from "../../server/assets.ts";
 import { dashboardFixture } from "../dashboard/dashboard_fixture.ts";
 import { PROJECT } from "../support/sources.ts";
 
-/** A page that shows each island. */
+/** For each island, the path of a page that shows it. */
 const PAGES: Readonly<Record<typeof ISLANDS[number], string>> = {
   clusters: "/clusters",
   cluster: "/clusters/a",
@@ -48,7 +49,8 @@ Deno.test("islands: each renders without a DOM, from the JSON props of its page"
       const page = await (await dashboard.ask(path)).text();
       const [, served, props = ""] =
         /<div id="island">(.*)<\/div><\/main>.*id="island-props">(.*?)<\/script>/s.exec(page) ?? [];
-      // A prop that JSON cannot carry would make the two differ.
+      // Render again from the serialised props: a prop that JSON cannot carry would change the
+      // result.
       const rendered = renderToString(h(module.default, JSON.parse(props)));
       assert.match(rendered, /<h1/);
       assert.equal(rendered, served);

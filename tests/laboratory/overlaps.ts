@@ -1,6 +1,6 @@
 import type { Page } from "playwright-core";
 
-/** The things of the picture that cover each other, or lie outside the window. */
+/** Returns the elements of the picture that overlap each other, or lie outside the window. */
 export function overlapsIn(page: Page): Promise<string[]> {
   return page.evaluate(() => {
     const things = [...document.querySelectorAll(
@@ -9,7 +9,7 @@ export function overlapsIn(page: Page): Promise<string[]> {
         ".belief-answer circle, .belief-cause text, .picture-node circle, .picture-item circle",
     )].map((thing) => {
       const { x, y, width, height } = thing.getBoundingClientRect();
-      // The box of a text has room above and below its letters.
+      // A text's bounding box has empty space above and below the letters, so it is shrunk.
       const lean = thing.tagName === "text"
         ? 0.3 * parseFloat(getComputedStyle(thing).fontSize)
         : 0;

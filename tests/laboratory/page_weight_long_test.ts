@@ -1,4 +1,4 @@
-/** What a browser must load before a page answers. */
+/** Limits how much a browser must download before a page becomes interactive. */
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import { startDashboard } from "../dashboard/dashboard_process.ts";
@@ -13,10 +13,13 @@ const PAGES = [
   "learn/siblings",
   "pbs",
 ];
-/** Of a page's scripts together, compressed. */
+/** The limit for the total compressed size of a page's scripts. */
 const MAX_SCRIPT_BYTES = 150_000;
 
-/** Loads the script and everything that it imports statically. Adds the compressed sizes. */
+/**
+ * Loads the script and everything that it imports statically, and adds each compressed size to
+ * `sizes`.
+ */
 async function scriptSizes(url: string, sizes: Map<string, number>): Promise<void> {
   if (sizes.has(url)) return;
   const response = await fetch(url, { headers: { "accept-encoding": "gzip" } });
@@ -30,7 +33,7 @@ async function scriptSizes(url: string, sizes: Map<string, number>): Promise<voi
   }
 }
 
-/** Of the style sheets together, compressed. */
+/** The limit for the total compressed size of the style sheets. */
 const MAX_STYLE_BYTES = 40_000;
 
 Deno.test("the weight of pages", async (t) => {

@@ -1,6 +1,7 @@
 /**
- * Pages say "owner", "copy" and "stand-in". The glossary alone gives the other names. A node crashes,
- * processes are real, and time pauses.
+ * Tests the vocabulary of the pages. They say "owner", "copy" and "stand-in", and only the glossary
+ * gives the synonyms. They also say that a node "crashes" (not "is killed"), that processes are
+ * "real" (not "live"), and that time "pauses" (not "stops").
  */
 import assert from "node:assert/strict";
 import { parse } from "@babel/parser";
@@ -8,21 +9,27 @@ import { EXERCISES, LESSONS } from "../../server/pages/lessons.ts";
 import { manualPage } from "../../server/pages/manual.ts";
 import { sources } from "../support/sources.ts";
 
-/** A word in quotation marks names a released parameter or value. */
+/**
+ * Matches the banned synonyms, except in quotation marks, where they name a released parameter or
+ * value.
+ */
 const OTHER_NAME = /(?<![“-])\b(replicas?|primary|primaries|fallbacks?)\b/i;
-/** A flag, a class or a name in quotation marks may hold these words. */
+/** Matches the other banned words, except in a flag, a CSS class or a quoted name. */
 const OTHER_WORD = new RegExp(
   String.raw`(?<![“-]|--engine )\b(kill(s|ed|ing)?|live)\b|\bstop (the )?(time|feed|replay)\b`,
   "i",
 );
-/** The API's reference uses the API's values. */
+/**
+ * Matches the files of the API's reference, which are exempt because they must use the API's own
+ * values.
+ */
 const API_REFERENCE = /^(routes|server)\/api\//;
 const SHOWN =
   /^(islands|components|routes|contract|server|lib\/(config|load|choose|wars|readers|tables|stats|experiments|health|simulation\/time_machine))\//;
-/** A field, a class, a value or a path. */
+/** Matches strings that are not prose: a field name, a CSS class, a value or a path. */
 const IDENTIFIER = /^[a-z./][\w./-]*$/;
 
-/** The strings and the JSX text of a syntax tree. */
+/** Returns the string literals and the JSX text in a syntax tree. */
 function textsIn(node): string[] {
   if (typeof node !== "object" || node === null) return [];
   if (node.type === "JSXText") return [node.value];
@@ -31,7 +38,7 @@ function textsIn(node): string[] {
   return Object.values(node).flatMap(textsIn);
 }
 
-/** The texts of pages that match, each after its path. */
+/** Returns the pages' texts that match `words`, each prefixed with its file's path. */
 async function textsWith(words: RegExp): Promise<string[]> {
   return (await sources())
     .filter(({ path }) => SHOWN.test(path))
@@ -53,10 +60,10 @@ Deno.test("page words: nothing is killed or live, and time is not stopped", asyn
 });
 
 Deno.test("page words: lessons and the concepts have one name for one thing", () => {
-  // The paper is quoted as it is.
+  // Quotations from the paper are exempt, because they keep the paper's words.
   for (const { paper: _paper, ...lesson } of [...LESSONS, ...EXERCISES]) {
     assert.doesNotMatch(JSON.stringify(lesson), OTHER_NAME);
-    // A scenario names its faults as released.
+    // The fault kind "kill" is exempt, because it is a released name in scenarios.
     assert.doesNotMatch(JSON.stringify(lesson).replaceAll('"kill"', ""), OTHER_WORD);
   }
   assert.equal(OTHER_NAME.exec(manualPage("concepts"))?.[0], undefined);

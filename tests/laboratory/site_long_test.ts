@@ -1,4 +1,4 @@
-/** The static site, served below a path by a server that knows nothing but files. */
+/** Tests the static site, served below a path prefix by a plain file server. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -37,7 +37,10 @@ function serveFiles(folder: string, below: string) {
   });
 }
 
-/** Every link must lead to a file of the site by its address alone, as it must in a new tab. */
+/**
+ * Asserts that every link's address leads to a file of the site without any script, as it must in a
+ * new tab.
+ */
 async function checkLinks(page: Page, base: string): Promise<void> {
   const links = await page.locator("a[href]:visible").evaluateAll((all) =>
     all.map((link) => (link as HTMLAnchorElement).href)
@@ -52,7 +55,7 @@ async function checkLinks(page: Page, base: string): Promise<void> {
   }
 }
 
-/** The rows of a run, computed here. */
+/** Computes the run in this process, and returns its rows as CSV. */
 async function csvOf(plan: RunPlan): Promise<string> {
   const prepared = preparePlan(plan);
   const { signal } = new AbortController();
@@ -74,7 +77,8 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
   const refused = await site("--out", folder, "--reports", join(reports, "none"));
   assert.equal(refused.code, 2);
 
-  // Only a browser with a window asks for icons, and it logs an error for one that is missing.
+  // Icons are checked here, because a headless browser does not request them. A normal one logs an
+  // error for a missing icon.
   for await (const file of filesBelow(folder)) {
     if (!file.endsWith(".html")) continue;
     const [, icon = ""] = /<link rel="icon" href="(.*?)"/.exec(await Deno.readTextFile(file)) ?? [];
@@ -130,7 +134,7 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await page.waitForSelector(".marks li:has-text('2 siblings')");
     await checkPage(page, "lesson of the static site");
     await checkLinks(page, base);
-    // This link was made by a script.
+    // This link is created by a script, so it must get the site's path prefix at run time.
     await page.click("text=Next: Vector clocks");
     await page.waitForURL(`${base}learn/vector-clocks/`);
     await page.click("nav >> text=Experiments");
@@ -146,7 +150,7 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await page.waitForSelector("text=4 checks passed", { timeout: 120_000 });
     await checkLinks(page, base);
 
-    // An experiment runs in the page, and gives the rows of the same run elsewhere.
+    // An experiment that runs in the page must give the same rows as outside the browser.
     await page.click("nav >> text=Experiments");
     await hydrated(page);
     await checkLinks(page, base);

@@ -17,7 +17,10 @@ async function assertFits(page: Page): Promise<void> {
   assert.equal(await page.evaluate(() => document.documentElement.scrollHeight), 720);
 }
 
-/** How many of the next ten frames of the screen the page asks for. Effects may still want two. */
+/**
+ * Returns how many animation frames the page requests during ten screen frames. Two frames are
+ * skipped first, because pending effects may still need them.
+ */
 function framesAskedFor(page: Page): Promise<number> {
   return page.evaluate(async () => {
     const ask = requestAnimationFrame;

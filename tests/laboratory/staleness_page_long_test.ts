@@ -13,7 +13,7 @@ testInBrowser("the staleness page", ["--no-cluster"], {
     async ({ open }) => {
       const page = await open("/pbs", { colorScheme: "dark" });
       await hydrated(page);
-      // Without a limit for writes, W = 3 allows the fastest reads.
+      // With no limit on write latency, W = 3 allows the fastest reads.
       await page.fill("[name=consistent]", "100%");
       await page.fill("[name=read]", "1");
       await page.fill("[name=write]", "");

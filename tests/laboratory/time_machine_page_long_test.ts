@@ -1,4 +1,7 @@
-/** The time machine in a real browser: its worker, its link, its file, and changes by hand. */
+/**
+ * Tests the time machine in a real browser: its worker, its links, its saved files, and manual
+ * changes to a run.
+ */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { dirname } from "node:path";

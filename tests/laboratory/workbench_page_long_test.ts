@@ -26,7 +26,7 @@ testInBrowser("the workbench", ["--no-cluster"], {
     await answered(page, /Simulated. Mean latency: for gets from [45]\.\d+ ms.* to 1[45]/);
     const parts = await page.locator(".bench-result :is(table, .plot-wide)").all();
     assert.equal(parts.length, 5);
-    // The table of all requests comes below those of the original.
+    // The fifth part, the table of all requests, may be below the first screen.
     for (const part of parts.slice(0, 4)) {
       const { y, height } = await part.boundingBox();
       assert.ok(y + height <= 768, `ends at ${y + height}`);

@@ -1,4 +1,7 @@
-/** Asks a question as the command does, and keeps what was published beside what the clients saw. */
+/**
+ * Runs a question as `experiment run` does. The answer holds the published figures, and what the
+ * clients really saw.
+ */
 import type { Row } from "../../lib/experiments/experiment.ts";
 import { preparePlan } from "../../lib/experiments/prepare.ts";
 import { readDefinition } from "../../lib/experiments/questions/definition.ts";
@@ -15,7 +18,10 @@ export interface Answer {
   /** A row for each kind of operation that was measured, and one for `all`. */
   readonly rows: readonly Row[];
   readonly warnings: readonly string[];
-  /** The runs behind the rows. They are simulated again at the first call. */
+  /**
+   * Returns the clients' histories of the runs that produced the rows. The first call simulates the
+   * runs again.
+   */
   replays(): readonly Replay[];
 }
 
@@ -46,7 +52,7 @@ export async function answerOf(question: Question, seed: number): Promise<Answer
   };
 }
 
-/** Several laws ask the same question, which then runs once. */
+/** Wraps `ask` with a cache, so that a question that several laws ask runs only once. */
 export function remembering(ask: Ask): Ask {
   const answers = new Map<string, Promise<Answer>>();
   return (question, seed) => {
@@ -56,7 +62,10 @@ export function remembering(ask: Ask): Ask {
   };
 }
 
-/** NaN if the figure is empty, or if there is no row for this kind of operation. */
+/**
+ * Returns the figure `name` from the row of one kind of operation. It is NaN if the figure is empty
+ * or the row is missing.
+ */
 export function figure({ rows }: Answer, kind: string, name: string): number {
   return Number(rows.find(({ operation }) => operation === kind)?.[name] ?? NaN);
 }

@@ -1,4 +1,4 @@
-/** Laws that ask a changed question too, and know how the two answers must relate. */
+/** Laws that also ask a modified question, and check how the two answers relate. */
 import { FIGURE_NAMES } from "../../lib/experiments/figures/figures.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -11,9 +11,14 @@ import { doubled, doubledLegs, longer } from "./specs.ts";
 
 const MICROSECOND_MS = 0.001;
 const LATENCIES: readonly string[] = ["mean", "sd", "p50", "p99", "p999"];
-/** `convergeMs` is timed to this share, and no figure is held to less. */
+/**
+ * The relative tolerance for every figure. It is the precision with which `convergeMs` is measured.
+ */
 const PRECISION = 0.01;
-/** Each delay is rounded to a microsecond, and an operation has up to ten of them in a row. */
+/**
+ * The absolute tolerance: each delay is rounded to a microsecond, and an operation has up to ten
+ * delays in a row.
+ */
 const ROUNDED_MS = 10 * MICROSECOND_MS;
 
 export const microsecond: Law = {
@@ -27,10 +32,12 @@ export const microsecond: Law = {
     const { think, clients } = scenario.workload as MixedWorkload;
     const workload = { ...question.workload, think: longer(think, MICROSECOND_MS) };
     const later = await ask({ ...question, workload }, seed);
-    // Refusals that take no time can use up a load within one microsecond, which a warning tells.
+    // The law does not apply after this warning: refusals that take no time can use up a whole load
+    // within one microsecond.
     if ([answer, later].some((each) => warnsOf(each, "failures count too often"))) return [];
     return FIGURE_NAMES.map((name) => {
-      // The microsecond itself lowers a high throughput, so this compares the time for each operation.
+      // The added microsecond itself lowers a high throughput, so the time per operation is
+      // compared instead.
       const of = (each: Answer): number =>
         name === "throughput"
           ? 1_000 * clients / (figure(each, "all", name) || NaN)

@@ -1,8 +1,8 @@
-/** The random choices of which questions are made. */
+/** The random choices from which questions are drawn. */
 import { pick } from "../../lib/dynamo/types/random.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 
-/** An object as a user writes it into a file. */
+/** A JSON object, as a user would write it in a file. */
 export type Json = Readonly<Record<string, unknown>>;
 
 export class Dice {
@@ -12,7 +12,7 @@ export class Dice {
     return this.random.float() < probability;
   }
 
-  /** A whole number from `min` to `max`. */
+  /** Returns a whole number from `min` to `max`, inclusive. */
   integer(min: number, max: number): number {
     return min + Math.floor(this.random.float() * (max - min + 1));
   }
@@ -21,18 +21,21 @@ export class Dice {
     return pick(this.random, values);
   }
 
-  /** Takes each field with this probability, and gives it one of its values. */
+  /**
+   * Returns an object that has each of `fields` with this probability, set to one of the values
+   * listed for it.
+   */
   someOf(probability: number, fields: Readonly<Record<string, readonly unknown[]>>): Json {
     const taken = Object.entries(fields).filter(() => this.chance(probability));
     return Object.fromEntries(taken.map(([name, values]) => [name, this.oneOf(...values)]));
   }
 
-  /** A latency spec without a heavy tail, whose mean is `ms`. */
+  /** Returns a latency spec without a heavy tail, whose mean is `ms`. */
   lightDelay(ms: number): string {
     return this.oneOf(`${ms}`, `uniform(${ms / 2},${ms * 1.5})`, `exp(${1 / ms})`);
   }
 
-  /** A latency spec of any shape, whose mean is near `ms`. */
+  /** Returns a latency spec of any shape, whose mean is near `ms`. */
   delay(ms: number): string {
     if (this.chance(0.7)) return this.lightDelay(ms);
     return this.oneOf(

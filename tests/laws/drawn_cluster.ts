@@ -35,12 +35,14 @@ export function nodeIds(count: number): string[] {
 }
 
 export function drawQuorums(dice: Dice, n: number): Record<"n" | "r" | "w", number> {
-  // Small quorums come more often, because only they read stale values.
+  // A quorum of 1 is drawn more often, because only small quorums read stale values.
   const quorum = (): number => dice.chance(0.25) ? 1 : dice.integer(1, n);
   return { n, r: quorum(), w: quorum() };
 }
 
-/** All settings but those that start background work. Rings are small, to keep runs short. */
+/**
+ * Draws all settings except those that start background work. Rings are small, to keep runs short.
+ */
 export function drawSettings(dice: Dice, n: number): Json {
   return {
     ...drawQuorums(dice, n),
@@ -82,7 +84,10 @@ export function drawLatency(dice: Dice): string {
   );
 }
 
-/** One pair of zones may have another latency in each direction. */
+/**
+ * Draws the latencies between zones. One pair of zones may have a different latency in each
+ * direction.
+ */
 export function drawZones(dice: Dice): Json {
   return {
     eu: { us: dice.lightDelay(8), asia: dice.lightDelay(20) },

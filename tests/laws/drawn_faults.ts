@@ -1,4 +1,4 @@
-/** Draws the faults of a question: those of the fuzzer, with the fields that only users give. */
+/** Draws the faults of a question: the fuzzer's faults, plus the fields that only users set. */
 import { type Fault, FAULT_KINDS, FAULTS } from "../../lib/faults/faults.ts";
 import { drawFault } from "../../lib/simulation/scenario/swarm_faults.ts";
 import type { Dice, Json } from "./dice.ts";
@@ -39,7 +39,7 @@ export function mayRecur({ kind }: Pick<Fault, "kind">): boolean {
   return kind !== "restore" && !["membership", "clock"].includes(FAULTS[kind].group);
 }
 
-/** Lets some faults recur, and some last longer than the load. */
+/** Randomly makes the fault recur, or last longer than the load, or leaves it as it is. */
 export function prolonged(dice: Dice, fault: Fault, lastsMs: number): Fault {
   if (mayRecur(fault) && dice.chance(0.3)) {
     const anyNode = "node" in fault && dice.someOf(0.7, { node: ["*"] });

@@ -1,9 +1,8 @@
 /**
- * Draws a question from a seed, as the content of a user's file. A question has one point and a few
- * hundred operations.
- *
- * The family `any` draws every field of a scenario. It would seldom meet the domain of a narrow law,
- * so the other families aim at those. A law looks at the question, and never at its family.
+ * Draws a question from a seed, in the form of a user's file. A question has one point and a few
+ * hundred operations. The family `any` draws every field of a scenario. Such a question seldom
+ * falls in the domain of a narrow law, so the other families target those domains. A law sees only
+ * the question, never its family.
  */
 import { FAULTS } from "../../lib/faults/faults.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
@@ -32,7 +31,7 @@ export interface Question extends Json {
 const FAMILIES = { any, faultless, calm, readBack, refill, overload, unpaused, congested };
 type Family = keyof typeof FAMILIES;
 
-/** Seeds take these in turn, so even a short sweep has every family. */
+/** Consecutive seeds cycle through these families, so even a short sweep covers all of them. */
 const TURNS: readonly Family[] = [
   "any",
   "faultless",
@@ -56,7 +55,7 @@ export function drawQuestion(
   family: Family = TURNS[seed % TURNS.length] as Family,
 ): Question {
   const dice = new Dice(SeededRandom.from(seed).child("question"));
-  // The name goes into the seeds of the runs, so that each question has its own.
+  // The name is part of the runs' seeds, so each question gets different ones.
   return { name: `drawn-${seed}`, question: "Are the figures true?", ...FAMILIES[family](dice) };
 }
 
@@ -67,7 +66,7 @@ interface Basis {
   readonly lastsMs: number;
 }
 
-/** Any cluster with any workload, but without faults, limits or background work. */
+/** Draws any cluster with any workload, but without faults, limits or background work. */
 function drawBasis(dice: Dice): Basis {
   const ids = nodeIds(dice.oneOf(1, 2, 3, 3, 4, 4, 5, 5, 7));
   const n = dice.chance(0.5) ? 3 : dice.integer(1, Math.min(5, ids.length));
@@ -136,7 +135,10 @@ function drawCapacity(dice: Dice): Json {
   return { stepsPerSecond: dice.oneOf(500, 2_000), queueMax: dice.oneOf(5, 50, 1_000) };
 }
 
-/** Only nodes, quorums, delays, regions, a mix and a rate: what the second opinion knows. */
+/**
+ * Draws a question with only the features that the reference store in `quorum_store.ts` models:
+ * nodes, quorums, delays, regions, a mix and a rate.
+ */
 function calm(dice: Dice): Question {
   const hasZones = dice.chance(0.35);
   const n = dice.integer(hasZones ? ZONES.length : 1, 5);
@@ -159,7 +161,10 @@ function calm(dice: Dice): Question {
   };
 }
 
-/** Each put writes a new key, which is read at once: a trial of the model behind `pbs`. */
+/**
+ * Draws a question in which each put writes a new key that is read at once, as in a trial of the
+ * model behind `pbs`.
+ */
 function readBack(dice: Dice): Question {
   const n = dice.integer(2, 5);
   const r = dice.integer(1, n - 1);
@@ -175,7 +180,9 @@ function readBack(dice: Dice): Question {
   };
 }
 
-/** A node loses its data, which must come back over narrow links. */
+/**
+ * Draws a question in which a node loses its data, and refills over links with little bandwidth.
+ */
 function refill(dice: Dice): Question {
   const bytesPerSecond = dice.oneOf(10_000, 30_000);
   const isLasting = dice.chance(0.7);
@@ -202,7 +209,7 @@ function refill(dice: Dice): Question {
   };
 }
 
-/** The clients ask for about as much as the nodes can do, or for much more. */
+/** Draws a question whose load is near the nodes' capacity, or far above it. */
 function overload(dice: Dice): Question {
   const n = dice.integer(1, 3);
   return {
@@ -219,7 +226,10 @@ function overload(dice: Dice): Question {
   };
 }
 
-/** A client begins each operation in the microsecond in which its last one ended, often on that key. */
+/**
+ * Draws a question without think time: a client begins each operation in the microsecond in which
+ * its last one ended, often on the same key.
+ */
 function unpaused(dice: Dice): Question {
   return {
     nodes: dice.integer(3, 5),
@@ -234,7 +244,7 @@ function unpaused(dice: Dice): Question {
   };
 }
 
-/** The values of the load fill every link. */
+/** Draws a question whose values saturate every link. */
 function congested(dice: Dice): Question {
   const n = dice.integer(2, 3);
   return {

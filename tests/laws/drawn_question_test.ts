@@ -16,19 +16,22 @@ const SCENARIOS = Array.from({ length: 2_000 }, (_, seed) => {
 });
 
 const NOT_DRAWN = [
-  // These label a file, and the run of a question sets the seed.
+  // These fields only label a file, except the seed, which the run of a question sets.
   ...["format", "version", "release", "name", "seed"].map((name) => `scenario.${name}`),
-  // The readers of files take these out before a scenario is parsed.
+  // The file readers remove these fields before a scenario is parsed.
   "scenario.workload.ycsb",
   "scenario.network.zonesAre",
-  // A question refuses stored keys.
+  // A question may not have stored keys.
   "scenario.stored",
-  // The parser knows these only to refuse them.
+  // The parser knows these fields only in order to reject them.
   ...FAULT_KINDS.filter((kind) => !mayRecur({ kind }))
     .map((kind) => `scenario.faults(${kind}).everyMs`),
 ];
 
-/** Each object within a value, with its place. Each kind of fault or deviation is a place of its own. */
+/**
+ * Returns every object nested in `value`, with its path. Each kind of fault or deviation gets its
+ * own path.
+ */
 function objectsIn(value: unknown, path: string): [string, Record<string, unknown>][] {
   if (typeof value !== "object" || value === null || path.endsWith(".zones")) return [];
   if (Array.isArray(value)) return value.flatMap((each) => objectsIn(each, path));
@@ -41,7 +44,10 @@ function objectsIn(value: unknown, path: string): [string, Record<string, unknow
   return [[place, object], ...inner];
 }
 
-/** The parser lists the fields of an object when it refuses one, so no list here can get out of date. */
+/**
+ * Returns the fields that the parser accepts in `object`. It reads them from the parser's error for
+ * an unknown field, so no list here can go out of date.
+ */
 function knownFields(scenario: unknown, object: Record<string, unknown>): string[] {
   object.misspelt = 1;
   try {

@@ -6,7 +6,7 @@ import type { Dice, Json } from "./dice.ts";
 
 interface Load {
   readonly workload: Json;
-  /** About how long the load takes, so that faults can meet it. */
+  /** The approximate duration of the load, so that faults can be timed to overlap it. */
   readonly lastsMs: number;
   readonly files?: Json;
 }
@@ -27,7 +27,8 @@ export function drawMix(dice: Dice, n: number): Load {
       kind: ["mix"],
       preload: [true],
       startMs: [20, 300],
-      // Clients without a pause can send thousands of requests in a longer warm-up.
+      // Clients without think time get a short warm-up, because they could send thousands of
+      // requests in a longer one.
       warmUpMs: [pauseMs === 0 ? 5 : lastsMs / 5],
       failover: [true],
       readBack: [0.3, 1],
@@ -93,7 +94,10 @@ function drawActs(dice: Dice): Json {
   };
 }
 
-/** Times are whole milliseconds, so some operations begin together. */
+/**
+ * Draws the start times of operations. They are whole milliseconds, so that some operations begin
+ * together.
+ */
 function drawTimesUs(dice: Dice, count: number, lastsMs: number): number[] {
   return Array.from({ length: count }, () => 1_000 * dice.integer(0, lastsMs))
     .sort((a, b) => a - b);

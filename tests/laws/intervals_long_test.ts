@@ -1,7 +1,8 @@
 /**
- * The law of intervals: a 95% interval covers the figure of many runs about as often as it claims, or
- * the figure is marked. Its domain is every question with several runs. A verdict takes many runs of one
- * question, so this test takes questions that are hard for intervals, and `LAWS_INTERVALS` drawn ones.
+ * Tests the law of intervals: a 95% confidence interval covers the figure of many runs about as
+ * often as it claims, or else the figure is marked. The law applies to every question with several
+ * runs. A verdict needs many runs of one question, so this test uses a few questions that are hard
+ * for intervals, and `LAWS_INTERVALS` drawn ones.
  */
 import assert from "node:assert/strict";
 import { outcomeOf } from "../../lib/experiments/engines/scenario_outcome.ts";
@@ -14,13 +15,16 @@ import { scenarioOf } from "./answer.ts";
 import { drawQuestion } from "./drawn_question.ts";
 
 const [TRIALS, RUNS] = [40, 3];
-/** True 95% intervals miss more often than this once in 8,000 times. */
+/**
+ * The number of trials whose interval may miss. Correct 95% intervals exceed it only once in 8,000
+ * tests.
+ */
 const MISSES_MAX = 8;
-/** Rows have four digits, and latencies are recorded to a thousandth. */
+/** The relative tolerance: rows have four digits, and latencies are recorded to a thousandth. */
 const RESOLUTION = 0.002;
 const CONTEXT = { engine: "simulated", signal: new AbortController().signal, onProgress() {} };
 
-/** The row of each trial, and that of all their runs together. */
+/** Runs the trials. Returns the row of each trial, and the row of all their runs pooled. */
 async function trialsOf(question) {
   const [whole, rows] = [newPools().all, []];
   for (let trial = 0; trial < TRIALS; trial++) {

@@ -1,9 +1,12 @@
-/** What a law is, and how it is judged. A law needs no expected value, so it can judge any question. */
+/**
+ * Defines a *law*, a property that the figures of an experiment must have, and how it is checked. A
+ * law needs no expected values, so it can check any question.
+ */
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { type Answer, type Ask, scenarioOf } from "./answer.ts";
 import type { Question } from "./drawn_question.ts";
 
-/** A number of an answer, and the range in which a law wants it. */
+/** A number from an answer, and the range in which a law requires it to lie. */
 export interface Claim {
   readonly what: string;
   readonly measured: number;
@@ -15,11 +18,17 @@ export interface Law {
   readonly name: string;
   /** The questions for which the law holds, in words. */
   readonly domain: string;
-  /** A statistical law holds for the mean of many seeds, any other for each seed. */
+  /** True if the law holds only for the mean over many seeds. Other laws hold for each seed. */
   readonly isStatistical?: true;
-  /** The part of the domain that the question tells. Without it, every question. */
+  /**
+   * True if the question is in the law's domain, as far as can be told without running it. If
+   * absent, every question is.
+   */
   appliesTo?(scenario: Scenario, question: Question): boolean;
-  /** No claims if the run has turned out to lie outside the domain. */
+  /**
+   * Returns the law's claims about the answer, or none if the run turned out to be outside the
+   * domain.
+   */
   claims(answer: Answer, ask: Ask): Claim[] | Promise<Claim[]>;
 }
 
@@ -28,7 +37,9 @@ interface Verdict {
   readonly broken: readonly Claim[];
 }
 
-/** Rows have four digits, and a percentile is accurate to 0.1%. */
+/**
+ * The relative tolerance of a claim: rows have four digits, and a percentile is accurate to 0.1%.
+ */
 const ROUNDING = 0.002;
 
 export function between(what: string, measured: number, min: number, max: number): Claim {
@@ -56,9 +67,10 @@ export function holds(what: string, isTrue: boolean): Claim {
 }
 
 /**
- * A statistical claim is broken if, at each of these numbers of seeds, its mean lies outside its range
- * by so many standard errors. Chance passes the last stage less than once in ten million times, if the
- * errors are normal. The earlier stages save time: they can only acquit.
+ * The stages of checking a statistical claim. The claim is broken if, at every stage, its mean over
+ * `seeds` seeds lies outside its range by `errors` standard errors. If the errors are normally
+ * distributed, a true claim fails the last stage less than once in ten million times. The earlier
+ * stages only save time, by accepting a claim early.
  */
 const STAGES = [
   { seeds: 1, errors: 0 },
@@ -88,7 +100,10 @@ export async function judge(law: Law, question: Question, ask: Ask): Promise<Ver
   return { isInDomain: claims.length > 0, broken: suspects ?? [] };
 }
 
-/** An empty figure is the subject of a law of its own. */
+/**
+ * True if the claim has no NaN. Other claims are skipped, because a separate law checks for empty
+ * figures.
+ */
 function hasNumbers({ measured, min, max }: Claim): boolean {
   return ![measured, min, max].some(Number.isNaN);
 }
@@ -122,7 +137,7 @@ export function sdOf(values: readonly number[]): number {
   return Math.sqrt(meanOf(values.map((each) => (each - mean) ** 2)));
 }
 
-/** The smallest of the values that this share of them does not exceed. */
+/** Returns the smallest value that at least `share` of the values do not exceed. */
 export function percentileOf(values: readonly number[], share: number): number {
   return values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1] ?? NaN;
 }

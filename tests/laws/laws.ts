@@ -1,4 +1,7 @@
-/** All laws that drawn questions are held against. A new one also needs a case in `laws_test.ts`. */
+/**
+ * The list of all laws that drawn questions are checked against. A new law also needs a case in
+ * `laws_test.ts`.
+ */
 import { doubling, microsecond } from "./change_laws.ts";
 import type { Law } from "./law.ts";
 import { agreesWithPbs, secondOpinion } from "./model_laws.ts";

@@ -1,7 +1,7 @@
 /**
- * Holds drawn questions against all laws. `LAWS_FIRST` is the seed of the first question, and
- * `LAWS_QUESTIONS` their number. Each violation is printed as a line of JSON, and the sweep goes on.
- * The line's `question` is a file that the command `experiment run` takes.
+ * Checks drawn questions against all laws. `LAWS_FIRST` is the seed of the first question, and
+ * `LAWS_QUESTIONS` the number of questions. Each violation is printed as a line of JSON, and the
+ * sweep continues. The line's `question` can be saved as a file for `experiment run`.
  */
 import assert from "node:assert/strict";
 import { TEST_SEED } from "../support/seed.ts";
@@ -44,7 +44,7 @@ Deno.test(`laws: ${QUESTIONS} drawn questions from seed ${FIRST} keep all laws`,
   }
   console.table(tallies, ["id", "judged", "violated"]);
   assert.deepEqual([...failedSeeds], [], "the questions of these seeds violate a law");
-  // A shorter sweep looks at single questions, which cannot meet every domain.
+  // A shorter sweep has too few questions to reach the domain of every law.
   if (QUESTIONS < USUAL_QUESTIONS) return;
   const unmet = tallies.filter(({ judged }) => judged === 0).map(({ law }) => law.domain);
   assert.deepEqual(unmet, [], "no question has met these domains");

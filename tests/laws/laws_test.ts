@@ -1,4 +1,7 @@
-/** Each law can fail: it accepts the true answer to a small question, and rejects a falsified one. */
+/**
+ * Tests that each law can fail: it must accept the true answer to a small question, and reject a
+ * falsified one.
+ */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { type Answer, answerOf, type Ask, remembering } from "./answer.ts";
@@ -52,7 +55,10 @@ function changed(kind: string, name: string, change: (value: number) => number |
   });
 }
 
-/** A question, the end of the name of the claim that must break, and how the answer is falsified. */
+/**
+ * A test case: a question, the suffix of the name of the claim that must break, and a function that
+ * falsifies the answer.
+ */
 type Case = readonly [Question, string, Falsify];
 
 function scaled(question: Question, kind: string, name: string, factor: number): Case {
@@ -94,7 +100,7 @@ for (const [id, law] of Object.entries(LAWS)) {
   Deno.test(`laws: a falsified answer breaks the law that ${law.name}`, async () => {
     for (const [question, claim, falsify] of CASES[id as keyof typeof LAWS]) {
       assert.deepEqual(await judge(law, question, ask), { isInDomain: true, broken: [] });
-      // One run stands for all seeds, which keeps the test cheap.
+      // Every seed gets the answer of seed 1, which keeps the test cheap.
       const askFalsely: Ask = async (asked) =>
         asked === question ? falsify(await ask(asked, 1)) : await ask(asked, 1);
       const { broken } = await judge(law, question, askFalsely);

@@ -1,4 +1,7 @@
-/** Laws that hold an answer against a model: that of `pbs`, and the store of `quorum_store.ts`. */
+/**
+ * Laws that compare an answer with a model: the WARS model of `pbs`, or the reference store in
+ * `quorum_store.ts`.
+ */
 import { parseLegs } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -9,11 +12,14 @@ import type { Question } from "./drawn_question.ts";
 import { type Claim, type Law, meanOf, near, percentileOf } from "./law.ts";
 import { CLIENT, QuorumStore, type Setup } from "./quorum_store.ts";
 
-/** The share by which a model may differ, beyond chance. */
+/** The relative difference from a model that is tolerated in addition to random error. */
 const AGREEMENT = 0.01;
 const AGREEMENT_OF_TAIL = 0.04;
 const WARS_TRIALS = 5_000;
-/** The store is cheap, so several runs of it take most of its chance out of a comparison. */
+/**
+ * The number of runs of the reference store. It is cheap, and several runs remove most of its
+ * random error.
+ */
 const STORE_RUNS = 3;
 
 const PBS_FIELDS = {
@@ -36,7 +42,7 @@ export const agreesWithPbs: Law = {
     const model = { n, legs: parseLegs(network.latency), pairs: [{ r, w }] };
     const random = SeededRandom.from(answer.seed);
     const wars = runWars({ ...model, coordinator: "replica" }, WARS_TRIALS, random);
-    // The answer to the put travels to the client, and the get travels back.
+    // Between a put and its get, the put's answer travels to the client, and the get travels back.
     const clientMs = 2 * Number(network.clients);
     const stale = 100 * (1 - wars.pConsistent({ r, w }, clientMs));
     const oneGet = 100 / figure(answer, "get", "operations");
@@ -108,7 +114,7 @@ function setupOf({ nodes, config, network, workload }: Scenario): Setup {
   };
 }
 
-/** Whether the question leaves all fields at their defaults, except its nodes and these. */
+/** True if the question sets no fields other than its nodes and those listed in `known`. */
 function givesOnly(question: Question, known: Record<string, readonly string[]>): boolean {
   const { name: _name, question: _question, nodes: _nodes, ...sections } = question;
   return Object.entries(sections).every(([section, fields]) =>

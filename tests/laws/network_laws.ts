@@ -27,7 +27,10 @@ export const roundTrips: Law = {
   },
 };
 
-/** The way to the nearest node and back, and from the best coordinator to the last of its quorum. */
+/**
+ * Returns the lowest possible latency: the round trip to the nearest node, plus the round trip from
+ * the best coordinator to the last replica of its quorum.
+ */
 function fastestMs(scenario: Scenario, kind: string, quorum: number): number {
   const { network, nodes, spares, workload } = scenario;
   const legs = parseLegs(network.latency);
@@ -86,7 +89,8 @@ export const refillTime: Law = {
     const underLoadMs = meanOf(runs.map(({ toMs }) => toMs - loss.atMs));
     return [
       atLeast("convergeMs", figure(answer, "all", "convergeMs"), neededMs - underLoadMs),
-      // Beside a bandwidth fault, recoverMs counts from the end of that fault.
+      // With a bandwidth fault as well, `recoverMs` counts from the end of that fault, so the bound
+      // does not apply.
       ...faults.length === 1
         ? [atLeast("recoverMs", figure(answer, "all", "recoverMs"), neededMs)]
         : [],
@@ -95,8 +99,8 @@ export const refillTime: Law = {
 };
 
 /**
- * The bandwidth that the question gives each link until the copies are equal; NaN without one. A fault
- * that was asked to last so long counts, unless a warning takes it back.
+ * Returns the bandwidth that limits each link until the copies are equal, or NaN if there is no
+ * limit. A bandwidth fault counts if it is set to last that long, and no warning names it.
  */
 function bytesPerMs(answer: Answer): number {
   const { network, faults } = answer.scenario;

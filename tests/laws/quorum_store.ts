@@ -1,12 +1,11 @@
 /**
- * A second opinion: a quorum store without faults, after docs/protocol.md and its transcripts. It
- * imports nothing, so it shares no mistake with the product's code.
- *
- * A record is the set of the writes that it holds or has replaced, with a bit for each. Merging is
- * then a union, and a get is stale if its result lacks the bit of an acknowledged write.
+ * A reference model of a quorum store without faults, written from docs/protocol.md and its
+ * transcripts. It imports nothing, so it shares no mistake with the product's code. A record is the
+ * set of the writes that it holds or has replaced, with a bit for each. Merging is then a union,
+ * and a get is stale if its result lacks the bit of an acknowledged write.
  */
 
-/** The clients as one end of a link. Nodes count from 0. */
+/** The number that represents the clients as one end of a link. Nodes are numbered from 0. */
 export const CLIENT = -1;
 const LOAD_MS = 0.05;
 const STORE_MS = 0.2;
@@ -21,9 +20,9 @@ export interface Setup {
   readonly operations: number;
   readonly rate: number;
   readonly acts: Readonly<Record<"get" | "put" | "update", number>>;
-  /** The nodes that clients ask; null for the owners of each key. */
+  /** The nodes to which clients send requests. Null means that they ask the owners of each key. */
   readonly entries: readonly number[] | null;
-  /** The latency of a link: a constant, `uniform(min,max)` or `exp(rate)`. */
+  /** Returns the latency spec of a link: a constant, `uniform(min,max)` or `exp(rate)`. */
   spec(from: number, to: number): string;
 }
 
@@ -35,7 +34,7 @@ interface Copy {
 
 interface Key {
   readonly owners: readonly number[];
-  /** By node. */
+  /** The key's copies, indexed by node. */
   readonly copies: readonly Copy[];
   readonly repairing: Set<string>;
   writes: bigint;
@@ -49,7 +48,7 @@ export class QuorumStore {
   staleGets = 0;
   messages = 0;
   private nowMs = 0;
-  /** The next event is the last. */
+  /** The pending events, sorted so that the next one to happen is at the end. */
   private readonly events: { atMs: number; happen: () => void }[] = [];
 
   constructor(private readonly setup: Setup, private readonly random: () => number) {}
@@ -76,7 +75,10 @@ export class QuorumStore {
     return this;
   }
 
-  /** Acts arrive at random. An update counts as two operations, also for the rate. */
+  /**
+   * Schedules the remaining operations at random times. An update counts as two operations, in the
+   * rate too.
+   */
   private arrive(keys: readonly Key[], left: number): void {
     if (left === 0) return;
     const { acts: { get, put, update }, rate, entries } = this.setup;
@@ -90,7 +92,10 @@ export class QuorumStore {
     this.after(this.draw(`exp(${actsPerMs})`), () => this.arrive(keys, left - (isUpdate ? 2 : 1)));
   }
 
-  /** Answers with the first R replies. After all N, it repairs the owners that lack something. */
+  /**
+   * Runs a get, which answers with the first R replies. After all N replies, it repairs the owners
+   * that lack a write.
+   */
   private get(key: Key, entry: number, done: Done): void {
     const due = key.acknowledged;
     this.request("get", key, entry, (coordinator, answer) => {
@@ -114,7 +119,10 @@ export class QuorumStore {
     });
   }
 
-  /** A node sends an owner no further repair of a key until the last one is answered. */
+  /**
+   * Sends a read repair, unless the node's previous repair of this key to the same owner is still
+   * unanswered.
+   */
   private repair(key: Key, from: number, to: number, record: bigint): void {
     const link = `${from}>${to}`;
     if (key.repairing.has(link)) return;
@@ -123,7 +131,10 @@ export class QuorumStore {
     this.call(from, to, serve, () => key.repairing.delete(link));
   }
 
-  /** The coordinator sends its whole new record while it stores it, and answers after W copies. */
+  /**
+   * Runs a put. The coordinator sends its whole new record while storing it, and answers once W
+   * copies are stored.
+   */
   private put(key: Key, entry: number, context: bigint): void {
     const write = 1n << key.writes++;
     this.request("put", key, entry, (coordinator, answer) => {
@@ -137,7 +148,10 @@ export class QuorumStore {
     }, () => key.acknowledged |= write);
   }
 
-  /** A node that does not own the key forwards the request to the first owner. */
+  /**
+   * Sends a client's request to a node. A node that does not own the key forwards it to the first
+   * owner.
+   */
   private request(
     kind: "get" | "put",
     { owners }: Key,
@@ -154,7 +168,10 @@ export class QuorumStore {
     });
   }
 
-  /** Loads, merges and stores. Changes that find the copy busy wait, and then share one store. */
+  /**
+   * Loads a node's copy, merges `record` into it, and stores it. Changes that find the copy busy
+   * wait, and then share one store.
+   */
   private merge(key: Key, node: number, record: bigint, stored: Done, merged?: Done): void {
     const copy = key.copies[node]!;
     copy.changes.push({ record, stored, merged });

@@ -1,4 +1,7 @@
-/** Laws that count figures again from the clients' history. They use no checker and no tally. */
+/**
+ * Laws that recompute figures from the clients' history, without the product's checkers and
+ * tallies.
+ */
 import type { Operation } from "../../lib/simulation/workload/history.ts";
 import { figure } from "./answer.ts";
 import { type Claim, exactly, type Law, meanOf, near, percentileOf, sdOf } from "./law.ts";
@@ -42,7 +45,10 @@ export const staleRecount: Law = {
   },
 };
 
-/** For each measured get that succeeded, whether it missed a write that was acknowledged earlier. */
+/**
+ * Returns, for each measured get that succeeded, whether it missed a write that was acknowledged
+ * earlier.
+ */
 function judgeGets({ operations, measured, precedes }: Replay): boolean[] {
   const allWrites = operations.filter(({ kind }) => kind !== "get");
   const pasts = new Map<number, ReadonlySet<number>>();

@@ -1,6 +1,7 @@
 /**
- * Simulates the load of a run again, and notes what its clients saw. The order of events is observed
- * here, so a recount depends neither on times nor on the order that the product keeps.
+ * Simulates the load of a run again, and records what its clients saw. The order of events is
+ * observed directly, so a recount depends neither on timestamps nor on the order that the product
+ * records.
  */
 import { Run } from "../../lib/simulation/run.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -13,16 +14,16 @@ export interface Request {
 }
 
 export interface Replay {
-  /** Every attempt, in the order of the starts. */
+  /** Every attempt of every request, in the order in which they started. */
   readonly operations: readonly Operation[];
   readonly preload: readonly Request[];
   readonly measured: readonly Request[];
-  /** When the measured load began and ended. */
+  /** The time at which the measured load began. `toMs` is the time at which it ended. */
   readonly fromMs: number;
   readonly toMs: number;
-  /** Whether `earlier` had ended when `later` began. */
+  /** True if `earlier` had ended when `later` began. */
   precedes(earlier: Operation, later: Operation): boolean;
-  /** The owners of a key at the start of the run. */
+  /** Returns the owners of a key at the start of the run. */
   ownersOf(key: string): readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** Laws that hold the figures of an answer against each other, and against its warnings. */
+/** Laws that compare the figures of an answer with each other, and with the answer's warnings. */
 import { FIGURE_NAMES } from "../../lib/experiments/figures/figures.ts";
 import { endOf, type Fault, FAULTS } from "../../lib/faults/faults.ts";
 import { type Answer, figure, kindsOf, warnsOf } from "./answer.ts";
@@ -65,7 +65,7 @@ function saysWhy({ rows }: Answer, kind: string, name: string): boolean {
   return rows.some(({ operation, whyEmpty }) => operation === kind && `${whyEmpty}`.includes(name));
 }
 
-/** Whether the run had what the figure describes. */
+/** True if the run contained what the figure measures, so that the figure should have a value. */
 function hasSubject(answer: Answer, kind: string, name: string): boolean {
   const hasServed = (wanted: string): boolean =>
     (kind === wanted || kind === "all") && figure(answer, wanted, "served") > 0;
@@ -91,7 +91,10 @@ export const mishapsWarn: Law = {
   },
 };
 
-/** A node's crash is not cut short if the node has been replaced or removed by then. */
+/**
+ * True if the fault's node has been replaced or removed by `toMs`. Such a node's crash does not
+ * count as cut short.
+ */
 function hasLostItsNode(fault: Fault, { scenario }: Answer, toMs: number): boolean {
   if (!("node" in fault) || fault.atMs > toMs) return false;
   return scenario.faults.some((each) =>
@@ -114,7 +117,10 @@ export const quorumsOverlap: Law = {
   },
 };
 
-/** Both times of a repair are found by looking now and then, and may be too long by this share. */
+/**
+ * The relative error of `recoverMs` and `convergeMs`. Both are found by polling, so they may be
+ * this much too long.
+ */
 const TIMING = 0.01;
 
 export const recoveryComesFirst: Law = {

@@ -11,7 +11,7 @@ export function shapeOf(spec: string): Shape {
   return parseDistribution(spec).shape;
 }
 
-/** The shortest delay that can be drawn. */
+/** Returns the shortest delay that the distribution can produce. */
 export function minMs(shape: Shape): number {
   switch (shape.kind) {
     case "constant":
@@ -61,7 +61,7 @@ function doubledShape(shape: Shape): Shape {
   }
 }
 
-/** The spec of a pause, with a mean that is longer by `ms`. */
+/** Returns the spec of a think time whose mean is `ms` longer than that of `spec`. */
 export function longer(spec: string, ms: number): string {
   const shape = shapeOf(spec);
   if (shape.kind === "constant") return `${shape.ms + ms}`;

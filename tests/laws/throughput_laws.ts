@@ -1,11 +1,17 @@
-/** Laws of queues: what clients, their rate and the nodes' capacity allow as a throughput. */
+/**
+ * Laws from queueing theory: the throughput that the clients, their rate and the nodes' capacity
+ * allow.
+ */
 import { parseDistribution } from "../../lib/random/latency.ts";
 import type { MixedWorkload } from "../../lib/simulation/workload/workload_plan.ts";
 import { type Answer, figure } from "./answer.ts";
 import { atMost, type Law, meanOf, near, sumOf } from "./law.ts";
 import { isServed, latencyMs } from "./replay.ts";
 
-/** A run whose edges take a larger share of its time has no steady state. */
+/**
+ * The largest share of a run that its ramp-up and ramp-down may take. Beyond it, the run has no
+ * steady state.
+ */
 const EDGES_MAX = 0.25;
 
 export const littlesLaw: Law = {
@@ -38,7 +44,7 @@ export const offeredLoad: Law = {
     const { clients, curve, rate } = workload;
     const offered = rate ?? 1_000 * clients * operationsPerPause(workload) / thinkMs(workload);
     const throughput = figure(answer, "all", "throughput");
-    // Each client may have one act more in the measured time than its mean rate gives.
+    // In the measured time, each client may do one operation more than its mean rate predicts.
     const extra = clients * operationsPerPause(workload) / figure(answer, "all", "operations");
     const edges = shareOfEdges(answer, thinkMs(workload));
     const isSteady = !curve && figure(answer, "all", "served") === 100 && edges <= EDGES_MAX;
@@ -58,7 +64,8 @@ export const capacityLimit: Law = {
   appliesTo: ({ capacity }) => capacity !== undefined,
   claims(answer) {
     const { nodes, spares, capacity, workload } = answer.scenario;
-    // Such a run's answers may have had steps outside the measured time, which counts in a short one.
+    // After a warm-up or in a closed loop, part of the measured requests' work may fall outside the
+    // measured time. That matters in a short run.
     const hasEdges = workload.kind === "mix" && (workload.warmUpMs || !workload.openLoop);
     const all = answer.rows.find(({ operation }) => operation === "all");
     const sendingMs = answer.replays().map(({ measured, fromMs }) =>
@@ -67,8 +74,8 @@ export const capacityLimit: Law = {
     const isShort = meanOf(sendingMs) < 10 * figure(answer, "all", "p50");
     if (hasEdges && isShort && `${all?.tooFew}`.includes("throughput")) return [];
     const served = answer.replays().flatMap(({ measured }) => measured).filter(isServed);
-    // The coordinator takes the request and its disk's answer. Each other replica that answered
-    // adds three steps: the call, its own disk's answer, and the reply.
+    // A request costs the coordinator two steps: the request, and its disk's answer. Each other
+    // replica that answered adds three: the call, that replica's disk's answer, and the reply.
     const steps = meanOf(served.map(({ last }) => 2 + 3 * (last.acks.length - 1)));
     const stepsMax = (nodes.length + spares.length) * (capacity?.stepsPerSecond ?? NaN);
     return [atMost("throughput", figure(answer, "all", "throughput"), stepsMax / steps)];
@@ -79,13 +86,19 @@ function thinkMs({ think }: MixedWorkload): number {
   return parseDistribution(think).mean();
 }
 
-/** No pause comes before the put of an update, or before the get that reads a put back. */
+/**
+ * Returns the mean number of operations per think time. There is no think time before the put of an
+ * update, or before the get that reads a put back.
+ */
 function operationsPerPause({ acts, readBack = 0 }: MixedWorkload): number {
   const puts = acts.put + acts["put-with-context"] + acts.update;
   return 1 + (acts.update + readBack * puts) / sumOf(Object.values(acts));
 }
 
-/** A client may be out of step for one cycle as a run begins or ends. Returns that share of the time. */
+/**
+ * Returns the share of the run that is ramp-up or ramp-down: each client may be out of step for one
+ * cycle as the run begins or ends.
+ */
 function shareOfEdges(answer: Answer, pauseMs: number): number {
   const shares = answer.replays().map(({ operations, measured, fromMs }) => {
     const ofWarmUp = operations.filter(({ endedAt }) => endedAt / 1_000 > fromMs)

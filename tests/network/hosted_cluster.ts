@@ -1,4 +1,7 @@
-/** A cluster with one node on each host, with TLS, a secret and a token. Its files are in the cwd. */
+/**
+ * A cluster with one node on each simulated host, with TLS, a secret and a token. Its files are in
+ * the working directory.
+ */
 import { join } from "node:path";
 import { runByHand } from "../../cluster/soak/hand_started_node.ts";
 import type { Fetch } from "../../lib/client/http.ts";
@@ -10,7 +13,7 @@ import { Host, PORT, run } from "./hosts.ts";
 
 const TOKEN = "the-token-of-the-clients";
 
-/** What the nodes have logged, each line with its node's id. */
+/** All lines that the nodes have logged, each prefixed with its node's id. */
 export const logged: string[] = [];
 
 interface Certificates {
@@ -19,7 +22,7 @@ interface Certificates {
   readonly key: string;
 }
 
-/** A new CA, and its certificate for all addresses. */
+/** Creates a new CA, and one certificate from it that covers all `addresses`. */
 export async function makeCertificates(name: string, addresses: string[]): Promise<Certificates> {
   const request = "openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
   await run(
@@ -37,10 +40,10 @@ export async function makeCertificates(name: string, addresses: string[]): Promi
 export class HostedCluster {
   private readonly hosts = new Map<string, Host>();
   private readonly running = new Map<string, Deno.ChildProcess>();
-  /** Sends the token. */
+  /** A `fetch` that adds the clients' token to each request. */
   readonly fetch: Fetch;
 
-  /** `trusted`: the CAs of clients and administrators. */
+  /** `trusted` holds the CA certificates that clients and administrators trust. */
   constructor(private readonly name: string, trusted: string) {
     Deno.mkdirSync(name);
     this.write({ "kv-token-file": TOKEN, trusted });
@@ -64,7 +67,7 @@ export class HostedCluster {
     return this.ids.map((id) => this.url(id));
   }
 
-  /** The flag that is the same for all nodes. */
+  /** The `--peers` flag, which is the same for all nodes. */
   get peers(): string[] {
     return ["--peers", this.ids.map((id) => `${id}=${this.url(id)}`).join()];
   }
@@ -81,14 +84,17 @@ export class HostedCluster {
     return join(this.name, id);
   }
 
-  /** Writes the files that all nodes share. Each has the name of its flag. */
+  /** Writes the files that all nodes share. Each file is named after the flag that takes it. */
   write(files: Readonly<Record<string, string>>): void {
     for (const [flag, text] of Object.entries(files)) {
       Deno.writeTextFileSync(join(this.name, flag), text);
     }
   }
 
-  /** Resolves when the node says that it is ready. With `--child` it ends when this process does. */
+  /**
+   * Starts a node, and resolves when it reports that it is ready. `--child` makes the node exit
+   * when this process does.
+   */
   start(id: string, program: string, flags: readonly string[]): Promise<void> {
     const files = ["secret-file", "kv-token-file", "cert", "key", "ca"]
       .flatMap((flag) => [`--${flag}`, join(this.name, flag)]);
@@ -106,7 +112,10 @@ export class HostedCluster {
     return until(`${id} has started`, () => isReady);
   }
 
-  /** Kills the node if it outlasts the signal by `graceMs`. Resolves with the exit code. */
+  /**
+   * Sends the signal to a node, and kills the node if it still runs after `graceMs`. Resolves with
+   * its exit code.
+   */
   async end(id: string, signal: "SIGTERM" | "SIGKILL", graceMs = PATIENCE_MS): Promise<number> {
     const child = this.running.get(id) as Deno.ChildProcess;
     this.running.delete(id);
@@ -115,7 +124,7 @@ export class HostedCluster {
     return (await child.status.finally(() => clearTimeout(timer))).code;
   }
 
-  /** Sends SIGHUP, and waits until the node has taken over files that changed. */
+  /** Sends SIGHUP, and waits until the node has reloaded the files that changed. */
   async reload(id: string): Promise<void> {
     const { length } = logged;
     this.running.get(id)?.kill("SIGHUP");
@@ -126,7 +135,7 @@ export class HostedCluster {
     await Promise.allSettled([...this.running.keys()].map((id) => this.end(id, "SIGKILL")));
   }
 
-  /** Null if the node does not answer. */
+  /** Sends a GET request to a node. Resolves to null if the node does not answer. */
   async get(id: string, path: string): Promise<{ status: number; text: string } | null> {
     try {
       const signal = AbortSignal.timeout(10_000);
@@ -150,7 +159,9 @@ export class HostedCluster {
     }
   }
 
-  /** Runs `dynamo admin`, which must succeed. Resolves with its last line. */
+  /**
+   * Runs `dynamo admin`, which must succeed. Resolves with its last line of output, parsed as JSON.
+   */
   async admin<T>(...args: string[]): Promise<T> {
     const program = join(PROJECT, "cli", "admin.ts");
     const access = [
@@ -163,7 +174,10 @@ export class HostedCluster {
   }
 }
 
-/** Whether the node has logged such a line after the first `since` lines of {@link logged}. */
+/**
+ * True if the node has logged a line that matches `pattern`, after the first `since` lines of
+ * {@link logged}.
+ */
 export function hasLogged(id: string, pattern: RegExp, since: number): boolean {
   return logged.slice(since).some((line) => line.startsWith(`${id} |`) && pattern.test(line));
 }

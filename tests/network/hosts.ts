@@ -1,12 +1,13 @@
 /**
- * Hosts for a test: network namespaces, joined by a bridge. The process that makes them must be in an
- * empty namespace of its own (`unshare -rn`), so that no interface of the machine is touched.
+ * Simulated hosts for a test: network namespaces, joined by a bridge. The process that creates them
+ * must be in its own empty namespace (`unshare -rn`), so that none of the machine's interfaces is
+ * touched.
  */
 import assert from "node:assert/strict";
 
 export const PORT = 9101;
 const BRIDGE_ADDRESS = "10.77.0.254";
-/** No interface has this address, so frames to it vanish without an error. */
+/** A MAC address that no interface has, so frames sent to it vanish without an error. */
 const NOBODY = "02:00:00:00:00:01";
 
 /** Runs a program to its end and returns its output. Throws unless it succeeds. */
@@ -17,7 +18,7 @@ export async function run(program: string, ...args: string[]): Promise<string> {
   return out;
 }
 
-/** Null if this user can make hosts. */
+/** Returns the reason why this user cannot create simulated hosts, or null if they can. */
 export function whyNoHosts(): Promise<string | null> {
   const probe = "ip link add name hub type bridge && ip link add name one type veth && " +
     "ip rule add ipproto tcp dport 1 blackhole && unshare -n true && nsenter --version";
@@ -37,7 +38,10 @@ export async function makeBridge(): Promise<void> {
 export class Host {
   private constructor(private readonly holder: Deno.ChildProcess, public address: string) {}
 
-  /** The host lasts as long as this process, whose pipe its holder reads. */
+  /**
+   * Creates a host. A child process holds its namespace open by reading a pipe from this process,
+   * so the host lasts as long as this process.
+   */
   static async make(address: string): Promise<Host> {
     const holder = new Deno.Command("unshare", {
       args: ["-n", "sh", "-c", "echo made; exec cat"],
@@ -58,7 +62,7 @@ export class Host {
     return host;
   }
 
-  /** The arguments of `nsenter` that run a command on this host. */
+  /** Returns the arguments for `nsenter` that run a command on this host. */
   enter(...command: string[]): string[] {
     return ["-t", `${this.holder.pid}`, "-n", ...command];
   }
@@ -68,14 +72,20 @@ export class Host {
     this.address = address;
   }
 
-  /** This host cannot call the other's node, but answers its calls. Returns what heals the link. */
+  /**
+   * Blocks this host's calls to the other host's node, while calls in the other direction still
+   * work. Returns a function that heals the link.
+   */
   async cutOneWay({ address }: Host): Promise<() => Promise<void>> {
     const rule = `to ${address} ipproto tcp dport ${PORT} blackhole`;
     await this.ip(`rule add ${rule}`);
     return () => this.ip(`rule delete ${rule}`);
   }
 
-  /** All packets between the two are lost in silence. Returns what heals the link. */
+  /**
+   * Silently drops all packets between this host and `other`. Returns a function that heals the
+   * link.
+   */
   async cutBothWays(other: Host): Promise<() => Promise<void>> {
     const ways = [[this, other], [other, this]] as const;
     for (const [from, { address }] of ways) {

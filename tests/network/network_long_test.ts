@@ -1,4 +1,7 @@
-/** A cluster on five hosts through faults and changes. The hosts are network namespaces: see `hosts.ts`. */
+/**
+ * Takes a cluster on five hosts through faults and changes. The hosts are network namespaces: see
+ * `hosts.ts`.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";

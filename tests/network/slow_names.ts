@@ -1,6 +1,7 @@
 /**
- * What `network_long_test.ts` runs in network and mount namespaces of its own, with the node program as
- * its argument. The first of two name servers is silent, so each lookup of the real resolver is slow.
+ * A script that tests nodes with slow DNS. `network_long_test.ts` runs it in new network and mount
+ * namespaces, with the node program as its argument. The first of two name servers never answers,
+ * so each lookup by the real resolver is slow.
  */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -22,7 +23,10 @@ const running = new Map<number, Deno.ChildProcess>();
 
 const urlOf = (node: number) => `http://n${node}.dynamo.test:${9100 + node}`;
 
-/** Gives 127.0.0.1 for a name whose first label is in the zone (RFC 1035, section 4.1). */
+/**
+ * Returns the DNS response to a query: 127.0.0.1 if the name's first label is in the zone (RFC
+ * 1035, section 4.1).
+ */
 function answerTo(query: Buffer): Buffer {
   const nameEnd = query.indexOf(0, 12);
   const isKnown = zone.has(query.toString("ascii", 13, 13 + query[12]));
@@ -44,7 +48,7 @@ async function startNameServers(): Promise<void> {
   await run("mount", "--bind", "resolv.conf", "/etc/resolv.conf");
 }
 
-/** With `--child` the node also ends if this process is killed. */
+/** Starts a node. `--child` makes it exit even if this process is killed. */
 function start(node: number): void {
   const own = ["--id", `n${node}`, "--kv", `n${node}/db`, "--url", urlOf(node), "--child"];
   const common = ["--peers", `n1=${urlOf(1)},n2=${urlOf(2)}`, "--n", "2", "--partitions", "8"];
@@ -94,7 +98,8 @@ try {
   const startedAtMs = performance.now();
   for (const node of [1, 2, 3]) start(node);
   await untilLogged(1, /founded a cluster/);
-  // The members of an existing cluster would need as long as a lookup to call the founders.
+  // The founders must wait at least as long as a lookup takes, because the members of an existing
+  // cluster would need that long to call them.
   assert.ok(performance.now() - startedAtMs > 3_000 + 2 * LOOKUP_MS, "the founders did not listen");
   await untilLogged(3, /cannot resolve this node's name yet/);
   zone.add("n3");

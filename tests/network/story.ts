@@ -1,6 +1,7 @@
 /**
- * What `network_long_test.ts` runs in its namespace, with the node programs of 04a3087 and of this
- * version as arguments. Clients add elements to sets all the while, and a ledger has each outcome.
+ * A script that takes a cluster through faults and changes. `network_long_test.ts` runs it in a
+ * network namespace, with the node programs of release 04a3087 and of this version as arguments.
+ * Meanwhile clients keep adding elements to sets, and a ledger records each outcome.
  */
 import assert from "node:assert/strict";
 import { Caller } from "../../cluster/soak/caller.ts";
@@ -17,7 +18,10 @@ const [OLD_SECRET, NEW_SECRET] = ["the-old-secret", "the-new-secret"];
 const CONTEXT = "x-dynamo-context";
 const CLIENTS = 3;
 const KEYS = 64;
-/** That release waits two minutes for a TLS handshake that is under way when it is told to stop. */
+/**
+ * How long a released node may take to stop before it is killed. Release 04a3087 would wait two
+ * minutes for a TLS handshake in progress.
+ */
 const RELEASED_STOP_MS = 5_000;
 const ADDRESSES = Array.from({ length: 9 }, (_, i) => `10.77.0.${i + 1}`);
 
@@ -29,7 +33,10 @@ const five = new HostedCluster("five", bothCas);
 const three = new HostedCluster("three", bothCas);
 const ledger = new Ledger();
 
-/** All nodes of a cluster get this line, whatever their disks hold. */
+/**
+ * Starts a node of this version. All nodes of a cluster get the same flags, whatever their disks
+ * hold.
+ */
 function start(cluster: HostedCluster, id: string): Promise<void> {
   return cluster.start(id, CURRENT, [...cluster.peers, "--partitions", "16", "--drain-ms", "200"]);
 }
@@ -47,7 +54,7 @@ async function untilMoreWrites(count = 5 * CLIENTS): Promise<void> {
   await until("writes are acknowledged", () => ledger.counts.acknowledged >= enough);
 }
 
-/** Resolves with the context of the write. */
+/** Puts a value through the node `id`, and resolves with the write's context. */
 async function put(id: string, key: string, body: string, headers = {}): Promise<string> {
   const url = `${five.url(id)}/kv/${key}?timeoutMs=10000`;
   const response = await five.fetch(url, { method: "PUT", body, headers });
@@ -55,7 +62,10 @@ async function put(id: string, key: string, body: string, headers = {}): Promise
   return response.headers.get(CONTEXT) as string;
 }
 
-/** That release knows no `--peers`. */
+/**
+ * Founds the cluster with the released program. That release has no `--peers`, so n1 starts alone
+ * and the others join.
+ */
 async function foundWithRelease(): Promise<void> {
   five.write({ "secret-file": OLD_SECRET, ...oldTls });
   for (const [i, id] of ["n1", "n2", "n3", "n4", "n5"].entries()) {
@@ -68,7 +78,7 @@ async function foundWithRelease(): Promise<void> {
   await five.untilWell();
 }
 
-/** Returns a function that ends the load. */
+/** Starts the clients' load, and returns a function that ends it. */
 function startLoad(): () => Promise<void> {
   const done = new AbortController();
   const common = { keys: new SetKeys("set", KEYS), ledger, history: null };
@@ -93,7 +103,7 @@ async function upgrade(): Promise<void> {
   }
 }
 
-/** The steps of docs/security.md. */
+/** Replaces the cluster's credentials by the steps in docs/security.md. */
 async function changeCredentials(): Promise<void> {
   const { length } = logged;
   const steps = [
@@ -158,7 +168,10 @@ async function foundThree(): Promise<void> {
   await three.untilWell();
 }
 
-/** The versions of each key, in an order that does not depend on the cluster. */
+/**
+ * Exports the cluster, and returns the versions of each key in an order that does not depend on the
+ * cluster.
+ */
 async function exportOf(cluster: HostedCluster, file: string) {
   const { unreachable } = await cluster.admin<{ unreachable: string[] }>("export", "--out", file);
   assert.deepEqual(unreachable, []);

@@ -1,4 +1,7 @@
-/** `cluster --autoscale` under a load that rises and falls: with Ctrl-C in changes, and with a dead node. */
+/**
+ * Tests `cluster --autoscale` under a load that rises and falls, with Ctrl-C during membership
+ * changes, and with a dead node.
+ */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { DynamoClient } from "../../lib/client/client.ts";
@@ -9,7 +12,10 @@ import { withDirectory } from "../support/live_cluster.ts";
 import { until } from "../support/until.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../cli/cluster.ts", import.meta.url));
-/** A node should take 4 requests a second, so 40 need more than 8 nodes, and 4 need fewer than 4. */
+/**
+ * The policy aims at 4 requests per second per node. So 40 per second need more than its maximum of
+ * 8 nodes, and 4 per second need fewer than its minimum of 4.
+ */
 const POLICY = "--autoscale 4..8 --capacity 8 --target 0.5 --load-window-ms 2s --down-window-ms 2s";
 const READERS = 8;
 const [BUSY, QUIET] = [40, 4];
@@ -112,7 +118,7 @@ Deno.test("a cluster grows from 4 to 8 nodes, shrinks again, and loses no acknow
       await cluster.says("stay at 4 nodes, as the lower bound is 4");
     }
     assert.ok(acknowledged.length > BUSY, `only ${acknowledged.length} writes were acknowledged`);
-    // The reads are a load too, for which it must not grow.
+    // The verifying reads are a load too, so `--dry-run` keeps the cluster from growing.
     await using cluster = await start([...data, "--dry-run"]);
     assert.equal(cluster.nodes.length, 4);
     await verify(cluster.url, acknowledged);
@@ -133,7 +139,8 @@ Deno.test("a cluster with a dead node names it, grows under load, and loses noth
       await cluster.says("stay at 8 nodes, as the upper bound is 8. Transfers have stalled, as n3");
       await cluster.has(8, "member");
     }
-    // The new start brings n3 back. The cluster shrinks only when the stalled joins have ended.
+    // Restarting the cluster brings n3 back. The cluster shrinks only after the stalled joins have
+    // finished.
     {
       await using cluster = await start(data);
       await using _ = write(cluster.url, QUIET, acknowledged);

@@ -1,4 +1,7 @@
-/** The launcher and the simulator must see one load alike, or a policy cannot be tried in the simulator. */
+/**
+ * Tests that the launcher and the simulator measure the same load alike. Otherwise an autoscaling
+ * policy could not be tried out in the simulator.
+ */
 import assert from "node:assert/strict";
 import { LoadSampler } from "../../cluster/autoscale/load_sampler.ts";
 import { ClusterClient } from "../../cluster/client/cluster_client.ts";
@@ -12,7 +15,10 @@ import { statusOf, withCluster } from "../support/live_cluster.ts";
 const SECONDS = 5;
 /** With R=N and W=N, every replica has counted a request before its client has the answer. */
 const PLAN = { nodes: 5, seed: 7, config: { n: 3, r: 3, w: 3, partitions: 20, sloppy: false } };
-/** Two of three requests read one key. All nodes are asked, so some requests are forwarded. */
+/**
+ * The load. Two of every three requests read the same key. Requests go to all nodes in turn, so
+ * some are forwarded.
+ */
 const REQUESTS = Array.from({ length: 300 }, (_, i) => ({
   node: `n${i % PLAN.nodes + 1}`,
   key: i % 3 === 0 ? `key-${i}` : "hot",

@@ -1,4 +1,7 @@
-/** The soak's acts on hand-started nodes: this version stands them, and their checks can fail. */
+/**
+ * Tests the soak test's operator actions on nodes started by hand: this version survives them, and
+ * their checks can fail.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type Act, ACTS, isOperatorAct } from "../../cluster/soak/acts.ts";
@@ -6,7 +9,7 @@ import { describe } from "../../cli/soak/report.ts";
 import { runSoak, type SoakOptions } from "../../cluster/soak/run.ts";
 import { withRelease } from "../released/released.ts";
 
-/** A soak that lasts until each act has happened once. */
+/** Returns the options of a soak test that lasts until each action has happened once. */
 function shortSoak(acts: readonly Act[], output: string[] = []): SoakOptions {
   return {
     launch: {

@@ -1,4 +1,7 @@
-/** A real Prometheus scrapes real nodes. Each critical rule has an outage here, and routine raises none. */
+/**
+ * Tests the alert rules with a real Prometheus that scrapes real nodes. Each critical rule has an
+ * outage that fires it, and routine operations must fire none.
+ */
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { makeCertificate } from "../../nodes/rpc/testing/make_certificate.ts";
 import { until } from "../support/until.ts";
@@ -12,11 +15,13 @@ import { hasProgram, RULES } from "./prometheus_rules.ts";
 
 interface Outage {
   readonly what: string;
-  /** The critical alert, and any further labels that it must have. */
+  /**
+   * The name of the critical alert that must fire. `labels` are further labels that it must have.
+   */
   readonly alert: string;
   readonly labels?: string;
   readonly cause?: (cluster: ScrapedCluster) => unknown;
-  /** What clients do until the alert has come. */
+  /** The requests that clients keep sending until the alert fires. */
   readonly traffic?: (cluster: ScrapedCluster) => Promise<unknown>;
   readonly repair?: (cluster: ScrapedCluster) => unknown;
 }
@@ -32,7 +37,7 @@ async function restart(cluster: ScrapedCluster, ids: readonly string[]): Promise
   for (const id of ids) cluster.start(id);
 }
 
-/** The outages of a cluster follow each other. */
+/** The clusters to test. Each goes through its outages one after another. */
 const STORIES: readonly (ClusterShape & { name: string; outages: readonly Outage[] })[] = [
   {
     name: "one node",

@@ -22,14 +22,14 @@ const [, EXAMPLE = ""] = /```yaml\n(rule_files:[^]*?)```/.exec(MANUAL) ?? [];
 export interface ClusterShape {
   readonly nodes: number;
   readonly flags: readonly string[];
-  /** Also the time limit of a scrape. */
+  /** The interval between scrapes, which is also the timeout of a scrape. */
   readonly scrapeInterval: string;
 }
 
 export class ScrapedCluster {
   readonly ids: readonly string[];
   readonly ca = makeCertificate({ name: "ca" });
-  /** What all processes have logged. */
+  /** The combined log output of all processes. */
   log = "";
   private readonly ports: readonly number[];
   private readonly processes = new Map<
@@ -59,12 +59,12 @@ export class ScrapedCluster {
     }
   }
 
-  /** The address of a node, or of "prometheus". */
+  /** Returns the address of a node, or of Prometheus for the id "prometheus". */
   address(id: string): string {
     return `127.0.0.1:${this.ports.at(this.ids.indexOf(id))}`;
   }
 
-  /** Does not wait for the node. */
+  /** Starts a node, without waiting until it is ready. */
   start(id: string, secretFile = "secret"): void {
     const peers = this.ids.map((id) => `${id}=https://${this.address(id)}`).join();
     this.spawn(id, Deno.execPath(), [
@@ -103,7 +103,7 @@ export class ScrapedCluster {
       try {
         process?.child.kill(signal);
       } catch {
-        // It has ended by itself, and the log says why.
+        // The process has already exited, and the log says why.
       }
       await process?.ended;
       await process?.child.stdin.close();
@@ -114,7 +114,7 @@ export class ScrapedCluster {
     Deno.removeSync(join(this.directory, id), { recursive: true });
   }
 
-  /** The status of the answer; 0 without one. */
+  /** Sends a request to a node. Returns the HTTP status, or 0 if there was no response. */
   async ask(
     id: string,
     method: string,
@@ -128,7 +128,10 @@ export class ScrapedCluster {
     return await this.send(url, init).then(({ status }) => status, () => 0);
   }
 
-  /** The labels of the series that a query gives; null while Prometheus starts. */
+  /**
+   * Returns the labels of each series that a PromQL query yields, or null while Prometheus is
+   * starting.
+   */
   async query(query: string): Promise<Record<string, string>[] | null> {
     const url = `http://${this.address("prometheus")}/api/v1/query?${new URLSearchParams({
       query,
@@ -140,7 +143,7 @@ export class ScrapedCluster {
     return data.result.map(({ metric }: { metric: Record<string, string> }) => metric);
   }
 
-  /** Waits until the query gives so many series. `meanwhile` runs before each try. */
+  /** Waits until the query yields `count` series. `meanwhile` runs before each attempt. */
   untilSeries(query: string, count = 1, meanwhile?: () => Promise<unknown>): Promise<void> {
     return until(`${count} of ${query}`, async () => {
       await meanwhile?.();
@@ -148,7 +151,7 @@ export class ScrapedCluster {
     });
   }
 
-  /** Waits until Prometheus sees all nodes ready, each with its peers. */
+  /** Waits until Prometheus sees that every node is ready and reaches its peers. */
   async untilWell(): Promise<void> {
     const { length } = this.ids;
     await this.untilSeries("dynamo_quorum_ready == 1", length);
@@ -164,7 +167,7 @@ export class ScrapedCluster {
   }
 }
 
-/** Runs `work` once Prometheus sees a cluster that is well. */
+/** Starts a scraped cluster, and runs `work` once Prometheus sees that it is healthy. */
 export function withScrapedCluster(
   shape: ClusterShape,
   work: (cluster: ScrapedCluster) => Promise<void>,

@@ -1,4 +1,6 @@
-/** Prometheus' own tool judges the metrics of a node and the alert rules. It needs `promtool`. */
+/**
+ * Checks a node's metrics and the alert rules with Prometheus' `promtool`, which must be installed.
+ */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { withNode } from "../../nodes/rest/rest_under_test.ts";
 import { withCluster } from "../support/live_cluster.ts";

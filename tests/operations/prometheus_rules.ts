@@ -1,4 +1,6 @@
-/** The shipped alert rules, and whether the programs that judge them are installed. */
+/**
+ * Provides the shipped alert rules, and checks whether the programs that test them are installed.
+ */
 import { fileURLToPath } from "node:url";
 
 export const RULES_DIRECTORY = fileURLToPath(new URL("../../deploy/prometheus/", import.meta.url));

@@ -1,6 +1,6 @@
 /**
- * With the settings of docs/operations.md, real proxies send no write twice. This needs `nginx`, `haproxy`
- * and `caddy` on the PATH.
+ * Tests that real proxies, with the settings in docs/operations.md, never send a write twice. This
+ * needs `nginx`, `haproxy` and `caddy` on the PATH.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -14,10 +14,10 @@ import { runTask } from "../support/new_machine.ts";
 import { PROJECT } from "../support/sources.ts";
 
 interface Proxy {
-  /** Makes a whole configuration of the manual's block. */
+  /** Builds a complete configuration file around the code block from the manual. */
   readonly file: (block: string) => string;
   readonly args: readonly string[];
-  /** A change of the block with which the proxy repeats writes. */
+  /** A text replacement in the manual's block that makes the proxy repeat writes. */
   readonly mistake: readonly [right: string, wrong: string];
 }
 
@@ -46,8 +46,9 @@ const PROXIES: Readonly<Record<string, Proxy>> = {
 };
 
 /**
- * Stands for a node that dies before it answers a request, if `diesOf` says so. Only its own connections
- * break: a proxy whose health checks of all nodes fail has nowhere to repeat a write.
+ * A fake node that dies before answering each request for which `diesOf` is true. Only its own
+ * connections break, because a proxy whose health checks fail for all nodes would have nowhere to
+ * repeat a write.
  */
 class DyingNode implements AsyncDisposable {
   private readonly listener = Deno.listen({ hostname: HOST, port: 0 });
@@ -91,7 +92,10 @@ class DyingNode implements AsyncDisposable {
   }
 }
 
-/** How often a write reaches the nodes. With `isWarm`, the proxy has open connections to them. */
+/**
+ * Returns how many times one write reaches the nodes through the proxy. With `isWarm`, the proxy
+ * already has open connections to them.
+ */
 async function arrivalsOf(
   name: string,
   block: string,
@@ -116,7 +120,7 @@ async function arrivalsOf(
     await until(`${name} serves`, async () => await statusOf(`${url}/ready`).catch(() => 0) === 200)
       .catch((error) => assert.fail(`${error.message}\n${proxy.stderr()}`));
     const send = async (key: string, init: RequestInit) => {
-      // On a connection that it has used before, `fetch` would repeat the request itself.
+      // Each request gets a new client, because `fetch` itself would retry on a reused connection.
       using client = Deno.createHttpClient({});
       const answer = await fetch(`${url}/kv/${key}`, { ...init, client });
       await answer.body?.cancel();
@@ -124,7 +128,7 @@ async function arrivalsOf(
     };
     const largest = { method: "PUT", body: new Uint8Array(VALUE_BYTES_MAX) };
     for (let i = 0; isWarm && i < 9; i++) assert.equal(await send("large", largest), 200);
-    // The proxy may pass the broken connection on.
+    // Errors are ignored, because the proxy may break the client's connection too.
     await send("fatal", write).catch(() => {});
   });
   return arrivals;

@@ -1,4 +1,7 @@
-/** What a user's compiler must accept and refuse, and which types the built declarations export. */
+/**
+ * Programs that a user's TypeScript compiler must accept or reject, and a program that imports
+ * every exported type.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 
@@ -8,7 +11,7 @@ const CLIENTS = `import { DynamoClient, resolveSet as resolve } from "dynamo-sim
   const plain = new DynamoClient({ nodes });
   let client = new DynamoClient({ nodes, resolve: ([first]) => first.text() });`;
 
-/** All of this compiles with 0.5.0. */
+/** Uses of the client that compile with 0.5.0, and so must keep compiling. */
 export const RELEASED_USES = `${CLIENTS}
   const read = await client.get("k");
   if (read.outcome === "ok" && read.found === "siblings") read.siblings[0].text();
@@ -52,7 +55,10 @@ export const NARROWED_USES = `${CLIENTS}
   // @ts-expect-error The await is missing.
   orThrow(client.get("k"));`;
 
-/** A program that imports each type of the declarations in `built`. They hold only what signatures use. */
+/**
+ * Returns a program that imports each type from the declarations in `built`. The declarations hold
+ * only the types that signatures use.
+ */
 export function importsOfAllTypes(built: string): string {
   return ["client", "simulation", "testing"].flatMap((entry) => {
     const text = Deno.readTextFileSync(join(built, `${entry}.d.cts`));

@@ -1,4 +1,6 @@
-/** The built exports as users get them: in Node.js, Deno and Chromium, and under TypeScript. */
+/**
+ * Tests the built exports as users get them: in Node.js, Deno and Chromium, and with TypeScript.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import ts from "typescript";
@@ -133,7 +135,10 @@ async function runsSecure(project: string, example: Example): Promise<void> {
   });
 }
 
-/** The program is its own server, which answers by the key's name, and at last stops listening. */
+/**
+ * Checks the outcomes that the client reports. The test program runs its own server, which picks
+ * its response by the key's name and finally stops listening.
+ */
 async function tellsOutcomes(project: string): Promise<void> {
   const code = `${IMPORT_CLIENT}
     import { createServer } from "node:net";
@@ -215,7 +220,10 @@ async function simulatesAlike(project: string): Promise<void> {
   }
 }
 
-/** In Node.js, Deno and a browser: the same seed, faults, saved run and trace hash. */
+/**
+ * Checks that a failing fuzz run has the same seed, faults, saved run and trace hash in Node.js,
+ * Deno and a browser.
+ */
 async function failsAlike(project: string, built: string): Promise<void> {
   const [{ code: readme }] = await examplesOf("../README.md");
   const code = readme
@@ -247,7 +255,10 @@ async function failsAlike(project: string, built: string): Promise<void> {
   }
 }
 
-/** Jest has its own loader, which gives the modules a new realm and a copy of Node.js's globals. */
+/**
+ * Checks that the package loads with `require`. Jest has its own loader, which gives modules a new
+ * realm and a copy of Node.js's globals.
+ */
 async function loadsWithRequire(project: string): Promise<void> {
   const code = `import { readFileSync } from "node:fs";
     import { createRequire } from "node:module";
@@ -343,7 +354,9 @@ function checksTypes(project: string, built: string): void {
   assert.deepEqual(errorsOf(uses, { ...strict, module: Kind.NodeNext }), []);
 }
 
-/** In place of `@types/node` and the libraries' types: the little that the examples use. */
+/**
+ * The few declarations that the examples need, in place of `@types/node` and the libraries' types.
+ */
 const NODE_TYPES = `
   declare module "node:fs" { export function readFileSync(path: string, as: "utf8"): string; }
   declare const Deno: Record<"serve" | "test", (...args: unknown[]) => unknown>;
@@ -378,14 +391,14 @@ async function compilesExamples(project: string): Promise<void> {
   for (const [i, { code }] of (await examplesOf("testing-reference.md")).entries()) {
     texts[`current-testing-reference.md-${i + 1}.ts`] = code;
   }
-  // Earlier manuals had no TypeScript.
+  // The manuals of earlier releases had no TypeScript examples.
   for (const release of releasesFrom("650abf37")) {
     await withRelease(release, (old) => addManual(release, old));
   }
   assert.deepEqual(errorsOf(writeFiles(project, texts), { module: ts.ModuleKind.NodeNext }), []);
 }
 
-/** No run reaches every line, so the compiler looks for what Node.js 20 lacks. */
+/** No test executes every line, so the compiler is used to find built-ins that Node.js 20 lacks. */
 Deno.test("exports: the only built-ins newer than Node.js 20 are those that the build adds", () => {
   const entries = ["client", "own_code"].map((name) => join(PROJECT, "lib", name, "mod.ts"));
   const errors = errorsOf(entries, {

@@ -1,4 +1,4 @@
-/** The ways to install that build the package once more: from a Git URL, and with npm 12. */
+/** Tests the ways of installing that rebuild the package: from a Git URL, and with npm 12. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { withDirectory } from "../support/live_cluster.ts";

@@ -26,11 +26,17 @@ const LIBRARIES = [
   "vitest@3.2.7",
 ];
 const WITH_LIBRARIES = ["globals", "answers", "shop", "sockets", "classic_bugs", "mocks"];
-/** They depend on the insides of a runtime, so they run on the oldest Node.js that we support and on the newest. */
+/**
+ * These test files depend on a runtime's internals, so they run on the oldest supported Node.js and
+ * on the newest.
+ */
 const PROBES = ["socket_probes", "work_probes", "races", "exits", "exit_codes", "process_events"];
 const DENO = ["-A", "--no-config", "--no-check", "--node-modules-dir=manual"];
 
-/** The program that npm's package `node` gives for this tag, without that package's install script. */
+/**
+ * Installs this tag of npm's package `node`, without its install script, and returns the path of
+ * the program.
+ */
 async function installNode(folder: string, tag: string): Promise<string> {
   await Deno.mkdir(folder);
   const install = (spec: string) =>
@@ -53,7 +59,10 @@ async function installNode(folder: string, tag: string): Promise<string> {
   return join(folder, "node_modules", name, "bin", "node");
 }
 
-/** The application is a project of its own inside the user's, and finds the package there. */
+/**
+ * Runs the application's tests. The application is a nested project inside the user's, and resolves
+ * the package from there.
+ */
 export async function testsApplication(t: Deno.TestContext, user: Installed): Promise<void> {
   const cwd = join(user.cwd, "application");
   const write = (name: string, text: string) => Deno.writeTextFileSync(join(cwd, name), text);

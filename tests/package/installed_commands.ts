@@ -58,7 +58,10 @@ export async function writesReport({ cwd, dynamo }: Installed): Promise<void> {
   assert.match(report, /dynamo experiment run sibling-explosion/);
 }
 
-/** Signals go to the command alone, and not to its process group. */
+/**
+ * Checks that `dynamo` forwards signals. They are sent to the command alone, not to its process
+ * group.
+ */
 async function passesSignalsOn({ start }: Installed): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGKILL"] as const) {
     const flags = ["--nodes", "1", "--n", "1", "--r", "1", "--w", "1", "--port", "0", "--json"];
@@ -73,7 +76,7 @@ async function passesSignalsOn({ start }: Installed): Promise<void> {
   }
 }
 
-/** The steps for a global install. */
+/** Runs the test steps for a globally installed `dynamo`. */
 export async function testsCommand(t: Deno.TestContext, user: Installed): Promise<void> {
   const before = fingerprintOf(user.files);
   await t.step("npm warns of no script", () => assert.doesNotMatch(user.warnings, SCRIPT_WARNING));

@@ -9,7 +9,7 @@ import { madeOnce } from "../support/made_once.ts";
 import { copyCheckout, runTask, type Task } from "../support/new_machine.ts";
 import { PROJECT } from "../support/sources.ts";
 
-/** No server listens at this address. */
+/** An address at which no server listens. */
 const NOWHERE = "http://127.0.0.1:1/";
 
 export interface Installed {
@@ -17,15 +17,15 @@ export interface Installed {
   readonly cwd: string;
   /** The folder of the package. */
   readonly files: string;
-  /** What npm has written to standard error while it installed. */
+  /** The text that npm wrote to standard error during the installation. */
   readonly warnings: string;
   /** Starts `dynamo`. */
   start(...args: string[]): Task;
-  /** The standard output of a `dynamo` that must succeed. */
+  /** Runs `dynamo`, which must succeed, and returns its standard output. */
   dynamo(...args: string[]): Promise<string>;
 }
 
-/** The standard output of a program that must succeed. */
+/** Runs a program, which must succeed, and returns its standard output. */
 export function outputOf(cwd: string, program: string, ...args: string[]): Promise<string> {
   return succeeded(runTask(program, { args, cwd, env: { NO_COLOR: "1" } }));
 }
@@ -35,7 +35,10 @@ async function succeeded(task: Task): Promise<string> {
   return task.stdout();
 }
 
-/** A repository with the files of this checkout. Returns its URL for npm. */
+/**
+ * Creates a Git repository with the files of this checkout. Returns the URL from which npm can
+ * install it.
+ */
 export async function makeClone(path: string): Promise<string> {
   await copyCheckout(PROJECT, path);
   const settings = ["user.name=test", "user.email=test@example.invalid", "commit.gpgsign=false"];
@@ -61,7 +64,9 @@ export async function installNpm12(folder: string): Promise<Npm> {
   return (cwd, ...args) => runTask(join(bin, "npm"), { args, cwd, env });
 }
 
-/** Returns the name of the packed file, which is put beside the clone. */
+/**
+ * Runs `npm pack` in the clone. Returns the name of the packed file, which is put beside the clone.
+ */
 export async function pack(clone: string, npm = ownNpm): Promise<string> {
   const file = await succeeded(npm(clone, "pack", "--silent", "--pack-destination=.."));
   assert.equal(await outputOf(clone, "git", "status", "--porcelain"), "");
@@ -69,8 +74,9 @@ export async function pack(clone: string, npm = ownNpm): Promise<string> {
 }
 
 /**
- * The file that `npm pack` makes of a fresh clone of this checkout, once for all tests. The clone is then
- * moved, so that nothing in the package can depend on its place.
+ * Returns the file that `npm pack` makes from a fresh clone of this checkout. It is made once for
+ * all tests. The clone is then moved, so that nothing in the package can depend on the clone's
+ * path.
  */
 export async function packed(): Promise<{ readonly file: string; readonly clone: string }> {
   const folder = await madeOnce("package", async (folder) => {
@@ -82,8 +88,8 @@ export async function packed(): Promise<{ readonly file: string; readonly clone:
 }
 
 /**
- * Installs below `root`: as a global command, or as a dependency of a project. A Git URL and its build
- * are allowed as the README says.
+ * Installs the package below `root`, as a global command or as a project's dependency. A Git URL
+ * and its build script are allowed with the flags that the README gives.
  */
 export async function install(
   root: string,
@@ -119,7 +125,7 @@ export async function install(
   return { cwd, files, warnings, start, dynamo: (...args) => succeeded(start(...args)) };
 }
 
-/** Changes when anything in the folder is added, removed or written. */
+/** Returns a hash that changes when anything in the folder is added, removed or written. */
 export function fingerprintOf(folder: string): string {
   const hash = createHash("sha256").update(`${Deno.statSync(folder).mtime?.getTime()}`);
   for (const { name, isDirectory } of Deno.readDirSync(folder)) {

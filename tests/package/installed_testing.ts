@@ -13,7 +13,10 @@ import { type Example, examplesOf } from "./user_project.ts";
 const IMPORT = 'import { startCluster } from "dynamo-simulator/testing";';
 export const EXAMPLES_NEED = ["axios@1.23.0", "express@5.3.0", "supertest@7.3.2"];
 const NODE = ["node"];
-/** The project's own `deno.json` is broken on purpose. */
+/**
+ * The command that runs a program with Deno. It needs `--no-config`, because the user's `deno.json`
+ * is broken on purpose.
+ */
 const DENO = [Deno.execPath(), "run", "-A", "--no-config", "--node-modules-dir=manual"];
 
 const CONTRACT = `${IMPORT}
@@ -48,7 +51,7 @@ const CONTRACT = `${IMPORT}
   await assert.rejects(statusOf(0, "/health"));
   await assert.rejects(cluster.restart("n1"), /has been stopped/);`;
 
-/** Starts the program as a file of the project. */
+/** Writes the code to a file in the user's project, and starts it. */
 function startProgram(
   { cwd }: Installed,
   [program = "", ...flags]: readonly string[],
@@ -73,7 +76,10 @@ export function keepsContract(user: Installed): Promise<void> {
   });
 }
 
-/** None of these programs calls `stop`, and all run at once. Each goes on at SIGUSR2. */
+/**
+ * Checks that a test cluster ends with the program that started it. None of the programs calls
+ * `stop`. They all run at once, and each continues when it gets SIGUSR2.
+ */
 export async function endsWithTest(user: Installed): Promise<void> {
   const wait = `const timer = setInterval(() => {}, 1_000);
     const signalled = new Promise((resolve) => process.once("SIGUSR2", resolve));`;
@@ -99,7 +105,7 @@ export async function endsWithTest(user: Installed): Promise<void> {
         await until("a node has its process", hasNode);
         const launcher = Number(await Deno.readTextFile(join(TMPDIR, ...left(), "launcher.lock")));
         assert.ok(await isAlive(launcher));
-        // The whole process group, as a CI runner kills it.
+        // Kill the whole process group, as a CI runner would.
         if (each.exit === 137) Deno.kill(-task.pid, "SIGKILL");
         else Deno.kill(task.pid, "SIGUSR2");
         await until("the test has ended", async () => !await isAlive(task.pid));
@@ -117,7 +123,10 @@ export async function endsWithTest(user: Installed): Promise<void> {
 const examplesIn = (folder: string) =>
   [...Deno.readDirSync(join(folder, "examples"))].map(({ name }) => name).toSorted();
 
-/** The manuals of several releases show many programs unchanged, and each runs only once. */
+/**
+ * The programs that have already passed. Many appear unchanged in several releases' manuals, and
+ * each runs only once.
+ */
 const passed = new Set<string>();
 
 async function runOnce(program: readonly string[], run: () => Promise<void>): Promise<void> {
@@ -126,7 +135,7 @@ async function runOnce(program: readonly string[], run: () => Promise<void>): Pr
   passed.add(key);
 }
 
-/** These files check their own results. */
+/** Runs the example files in the folder. They check their own results. */
 async function runsFiles({ cwd }: Installed, folder: string, TMPDIR: string): Promise<void> {
   for (const name of examplesIn(folder).filter((name) => name.endsWith(".mjs"))) {
     const copy = join(cwd, name);
@@ -152,7 +161,10 @@ async function assertPrint(user: Installed, examples: Example[], TMPDIR: string)
   }
 }
 
-/** The examples of a manual that is ordered as that of 0.4.0. The first of `testing.md` must fail. */
+/**
+ * Runs the examples of a manual that has the layout of 0.4.0 or later. The first example of
+ * `testing.md` must fail.
+ */
 async function runsManual(user: Installed, folder: string, TMPDIR: string): Promise<void> {
   const page = (name: string) => join(folder, "docs", name);
   await runsFiles(user, folder, TMPDIR);
@@ -160,7 +172,8 @@ async function runsManual(user: Installed, folder: string, TMPDIR: string): Prom
   const [{ code: error }] = await examplesOf(page("testing.md"), "text");
   const failing = startProgram(user, NODE, first.code, { TMPDIR });
   assert.equal((await failing.ended).code, 1);
-  // What a seed draws repeats only within a release, so an earlier manual binds only the assertion.
+  // A seed draws the same faults only within one release, so for an earlier manual only the
+  // assertion's text must match.
   const [shown] = error.split(folder === user.files ? "/tmp/" : /\d+ fails/);
   assert.ok(failing.stderr().includes(shown), failing.stderr());
   await assertPrint(user, [...others, ...await examplesOf(page("scenarios.md"))], TMPDIR);
@@ -171,7 +184,7 @@ async function runsManual(user: Installed, folder: string, TMPDIR: string): Prom
 
 export async function runsExamples(user: Installed): Promise<void> {
   assert.deepEqual(examplesIn(user.files), examplesIn(PROJECT));
-  // Above the project, so that npm leaves the installed package alone.
+  // Install in the folder above the project, so that npm leaves the installed package alone.
   await outputOf(
     join(user.cwd, ".."),
     "npm",
@@ -180,11 +193,14 @@ export async function runsExamples(user: Installed): Promise<void> {
     "--no-audit",
     ...EXAMPLES_NEED,
   );
-  // For the files of failing runs.
+  // Failing runs save their files in this temporary directory.
   return withDirectory((TMPDIR) => runsManual(user, user.files, TMPDIR));
 }
 
-/** The programs that releases have shown run unchanged. `exports_long_test.ts` has the client's. */
+/**
+ * Checks that the example programs of earlier releases run unchanged. `exports_long_test.ts` checks
+ * the client's examples.
+ */
 export function runsReleasedExamples(user: Installed): Promise<void> {
   return withDirectory(async (TMPDIR) => {
     const runsPage = async (old: string, page: string) =>

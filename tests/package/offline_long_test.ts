@@ -1,6 +1,7 @@
 /**
- * Use without network: the dashboard and its nodes need only what the documented command has fetched.
- * The test uses a simulated new machine, so that existing caches cannot hide a missing package.
+ * Tests offline use: the dashboard and its nodes must need only what the documented command has
+ * fetched. The test uses a simulated new machine, so that existing caches cannot hide a missing
+ * package.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -12,7 +13,7 @@ import {
   thisMachineOffline,
 } from "../support/new_machine.ts";
 
-/** Messages of Deno when it needs the network. */
+/** Matches the messages that Deno prints when it needs the network. */
 const NETWORK = /Download|error sending request|not found in cache/;
 
 async function textAt(url: string): Promise<string> {
@@ -33,7 +34,7 @@ async function runs(task: Task, work: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Requests the parts that a node loads late. */
+/** Requests the routes whose packages a node loads lazily. */
 async function checkLatePackages(url: string): Promise<void> {
   assert.match(await textAt(`${url}/metrics`), /^# HELP dynamo_/m);
   assert.match(await textAt(`${url}/docs`), /<html/);
@@ -44,7 +45,7 @@ async function startsDashboard(machine: NewMachine): Promise<void> {
   const task = machine.task(["start", "--port", "0"]);
   await runs(task, async () => {
     const [url] = await task.untilOutput(/http:\/\/127\.0\.0\.1:\d+(?=\/)/);
-    // The bundler has made the page's script.
+    // The page's script exists only if the bundler worked.
     const script = /src="(\/assets\/[^"]+\.js)"/.exec(await textAt(`${url}/`))?.[1];
     assert.ok(script !== undefined, "the page must have a script");
     assert.ok((await textAt(url + script)).length > 1_000);
@@ -67,8 +68,8 @@ async function startsNode(machine: NewMachine): Promise<void> {
 }
 
 /**
- * The cache is lost while the dashboard runs, and so is the nodes' bundle, which contains the packages:
- * no node can start, and the page says what to do.
+ * Deletes Deno's cache while the dashboard runs, and with it the nodes' bundle, which contains the
+ * packages. No node can start then, and the page must say what to do.
  */
 async function reportsMissingPackages(machine: NewMachine): Promise<void> {
   const task = machine.task(["start", "--port", "0", "--no-cluster"]);

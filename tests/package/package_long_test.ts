@@ -74,13 +74,14 @@ function runsNode({ start }: Installed): Promise<void> {
     if (Deno.build.os !== "linux") return;
     const commandLine = await Deno.readTextFile(`/proc/${pid}/cmdline`);
     assert.ok(commandLine.split("\0").includes(NODE_V8_FLAGS));
-    // Earlier versions trust a copied certificate of version 1, and stall on padded frames.
+    // The Deno version matters: earlier ones trust a copied X.509 version 1 certificate, and stall
+    // on padded frames.
     assert.match(await textAt(`${url}/metrics`), /deno_version="2\.9\.10"/);
   });
 }
 
 Deno.test("package: Deno's tasks work in a clone that npm has installed and packed", async () => {
-  // The clone is shared, but the other tests only read its `dist`, which this leaves alone.
+  // Other tests share this clone, but they only read its `dist`, which this test does not change.
   const { clone } = await packed();
   await outputOf(clone, "npm", "install", "--ignore-scripts", "--no-audit");
   assert.match(await outputOf(clone, "npx", "--yes", "deno@2.9", "task", "pbs", "-h"), /Usage/);

@@ -1,4 +1,4 @@
-/** Which files of a checkout reach the package, a container's build and Git. */
+/** Tests which files of a checkout reach the package, a container build and Git. */
 import { deepEqual, ok } from "node:assert/strict";
 import { dirname, join, matchesGlob } from "node:path";
 import { withDirectory } from "../support/live_cluster.ts";
@@ -7,7 +7,7 @@ import { outputOf } from "./installed_package.ts";
 
 const SHIPPED = /^((docs|examples|deploy|tests\/transcripts)\/|(\w+\.md|LICENSE|package\.json)$)/;
 const CREDENTIALS = ["secret", "token", "key.pem", "tls.key", ".env"];
-/** No list of what to leave out could know all such names. */
+/** Names of stray files that must not be packed. Only an allowlist can exclude them all. */
 const STRAYS = [...CREDENTIALS, "secret.yaml", "production.env", "token.old", "account.json"];
 
 const tracked = (await outputOf(PROJECT, "git", "ls-files")).trim().split("\n");
@@ -38,7 +38,7 @@ Deno.test("a container's build gets the source and the shipped files, and no str
   const rules = read("deploy/Dockerfile.dockerignore").match(/^[^#\n].*/gm) ?? [];
   const allowed = rules.slice(1).map((rule) => rule.slice(1));
   ok(rules[0] === "*" && rules.slice(1).every((rule) => rule.startsWith("!")));
-  // A rule that matches a folder holds for all that is in it.
+  // A rule that matches a folder applies to everything in that folder.
   const isSent = (path: string) =>
     path !== "." && (allowed.some((glob) => matchesGlob(path, glob)) || isSent(dirname(path)));
   const source = tracked.filter((path) =>

@@ -3,7 +3,10 @@ import ts from "typescript";
 
 const libraries = new Map<string, ts.SourceFile | undefined>();
 
-/** Parsing TypeScript's own libraries would take most of a program's time, so all share them. */
+/**
+ * Creates a TypeScript program. All programs share TypeScript's parsed standard libraries, because
+ * parsing them would take most of the time.
+ */
 export function programOf(files: readonly string[], options: ts.CompilerOptions): ts.Program {
   const host = ts.createCompilerHost(options);
   const getSourceFile: ts.CompilerHost["getSourceFile"] = (file, ...rest) => {

@@ -1,4 +1,7 @@
-/** A user's project with the built exports installed, and the programs that the docs show. */
+/**
+ * Helpers that install the built exports in a user's project, and run the docs' example programs
+ * there.
+ */
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
 import { PROJECT } from "../support/sources.ts";
@@ -18,7 +21,10 @@ export async function installExports(project: string): Promise<string> {
   return join(installed, "dist", "lib");
 }
 
-/** Runs a module in the project, and returns the lines that it prints. It must end by itself, with 0. */
+/**
+ * Runs a module in the project, and returns the lines that it prints. The module must exit by
+ * itself, with code 0.
+ */
 export async function runIn(
   project: string,
   runtime: Runtime,
@@ -42,11 +48,14 @@ export async function runIn(
 
 export interface Example {
   readonly code: string;
-  /** The comments after its calls of `console.log`. */
+  /** The example's expected output, taken from the comments after its calls of `console.log`. */
   readonly prints: readonly string[];
 }
 
-/** `page` is in `docs`, or a whole path. `languages` is a pattern for the word after the fence. */
+/**
+ * Returns the code examples of a page. `page` is a path below `docs`, or an absolute path.
+ * `languages` is a pattern for the language of the code fence.
+ */
 export async function examplesOf(page: string, languages = "js"): Promise<Example[]> {
   const text = await Deno.readTextFile(resolve(PROJECT, "docs", page));
   const fenced = new RegExp(`^\`{3}(?:${languages})\n([^]*?)^\`{3}`, "gm");

@@ -102,7 +102,10 @@ Deno.test("house: all packages come from npm, with pinned versions", async () =>
   );
 });
 
-/** Retired private names; docs/glossary.md has the usual ones. Case-sensitive. */
+/**
+ * Private names that have been retired; docs/glossary.md has the usual terms. Matching is
+ * case-sensitive.
+ */
 const RETIRED = [
   "parcels?|Parcels?|Post|sabotage|Sabotage|PlantedBug|bugNamed|BUGS",
   "leftovers?|Leftovers?|LeftoverCall|dialogue|Dialogue|Outcomes|MomentHeap",
@@ -112,19 +115,24 @@ const RETIRED = [
   "complaints?|complain|complaintAbout\\w*|NodeKeeper|weigh|rosters?|Rosters?|proven",
 ].join("|");
 
-/** The names that a release offered keep working, so their list and its test must spell them. */
+/**
+ * The files that may contain retired names: released names keep working, so their list and its test
+ * must spell them out.
+ */
 const MAY_USE_RETIRED =
   /^(lib\/deprecated_names|tests\/\w+\/(deprecated_names|house_rules)_test)\.ts$/;
 
 Deno.test("house: no retired name is used", async () => {
   const retired = new RegExp(`(?<![\\w$])(${RETIRED})(?![\\w$])`);
   const files = (await sources()).filter(({ path }) => !MAY_USE_RETIRED.test(path))
-    // Stored data of format 1 has some of these names.
+    // The migration is exempt, because stored data of format 1 contains some retired names.
     .filter(({ path }) => !path.startsWith("nodes/storage/migration/format1_"));
   assert.deepEqual(violations(files, retired, () => true), []);
 });
 
-/** Retired words of prose, also in comments and docs. The usual term is "CPU time". */
+/**
+ * Phrases that are retired everywhere, including comments and docs. The usual term is "CPU time".
+ */
 const RETIRED_PHRASES = /processor[\s*/]+time/i;
 
 Deno.test("house: no retired phrase is used", async () => {
@@ -137,9 +145,15 @@ Deno.test("house: no retired phrase is used", async () => {
   assert.deepEqual(wrong, []);
 });
 
-/** Not the end of a URL, of a pattern such as `*_test.ts`, or of a longer name. */
+/**
+ * Matches a file name, but not the end of a URL, of a pattern such as `*_test.ts`, or of a longer
+ * name.
+ */
 const FILE_NAME = /(?<![\w./*>[\]-])[\w.][\w./[\]-]*\.(?:tsx?|md)\b/g;
-/** Placeholders, and examples of the files that students hand in. */
+/**
+ * Matches file names that need not exist: placeholders, and examples of the files that students
+ * hand in.
+ */
 const EXAMPLE_NAME = /\bNAME\.|^cli\/grade\/.*: .*quorum/;
 
 Deno.test("house: every source file or page that a comment names exists", async () => {
@@ -158,7 +172,10 @@ Deno.test("house: every source file or page that a comment names exists", async 
   assert.deepEqual(missing.filter((each) => !EXAMPLE_NAME.test(each)), []);
 });
 
-/** A clone has only the tasks, and the package only `dynamo`. */
+/**
+ * Matches a hard-coded command line. Either form would be wrong somewhere: a clone has only `deno
+ * task`, and the package only `dynamo`.
+ */
 const COMMAND = new RegExp(`deno\\s+task\\b|\\bdynamo\\s+(${Object.keys(COMMANDS).join("|")})\\b`);
 const NAMES_COMMANDS = ["lib/text/command.ts", "cli/dynamo.ts"];
 

@@ -8,7 +8,8 @@ Deno.test("a plain `deno test` takes the core's tests, finds no type error, and 
   withDirectory(async (directory) => {
     const [own, copy] = [join(PROJECT, "deno.lock"), join(directory, "deno.lock")];
     await Deno.copyFile(own, copy);
-    // The README's command runs these tests, so here each file is only loaded.
+    // The README's command already runs these tests, so `Deno.test` is stubbed and each file is
+    // only loaded.
     const preload = join(directory, "preload.js");
     await Deno.writeTextFile(preload, "Deno.test = () => {};");
     const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {

@@ -15,7 +15,10 @@ import {
   sources,
 } from "../support/sources.ts";
 
-/** Folders of one room, lowest first: each may import itself, those before it, and `below`. */
+/**
+ * Returns the import rules for the folders of one room, which are listed lowest first. Each may
+ * import itself, the folders before it, and `below`.
+ */
 function layers(room: string, folders: readonly string[], below: readonly string[]) {
   const paths = folders.map((folder) => `${room}/${folder}`);
   return Object.fromEntries(paths.map((path, at) => [path, [...paths.slice(0, at + 1), ...below]]));
@@ -24,7 +27,10 @@ function layers(room: string, folders: readonly string[], below: readonly string
 const NODES = "system codec http storage rpc config faults host backup rest process client globals";
 const CLUSTER = "client launcher faults autoscale scenario soak experiments";
 const inLib = (names: string) => names.split(" ").map((name) => `lib/${name}`);
-/** `own_code` is for the package's exports, which `nodes/client` and `nodes/globals` complete. */
+/**
+ * The folders of `lib` that `nodes` may import. `own_code` is there for the package's exports,
+ * which `nodes/client` and `nodes/globals` complete.
+ */
 const LIB_OF_NODES = inLib(
   "own_code client node_api autoscale faults health config stats text random dynamo " +
     "deprecated_names.ts file_text.ts whole_numbers.ts",
@@ -104,7 +110,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
       "text random dynamo whole_numbers.ts worker_calls.ts",
   ),
   "lib/load": inLib("load experiments tables stats client node_api text random"),
-  // A new folder may import nothing until it has its place in the order.
+  // A new folder in these rooms may import nothing until it is added to the room's order.
   "lib": [],
   "nodes": [],
   ...layers("nodes", NODES.split(" "), [...LIB_OF_NODES, "package.json"]),
@@ -118,7 +124,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "server/pages": ["server", "islands", "contract", "cluster", "nodes", "lib", "static"],
   "routes": ["routes", "server", "islands", "components", "contract", "cluster", "nodes", "lib"],
   "cli": ["cli", "routes/manifest.ts", "server", "cluster", "nodes", "lib"],
-  // It judges saved work with the code of the pages.
+  // `cli/grade` may import from the pages, because it grades saved work with the pages' own code.
   "cli/grade": [
     "cli",
     "server/pages",
@@ -148,7 +154,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
 
 const isBelow = (path: string, room: string) => path === room || path.startsWith(`${room}/`);
 
-/** The innermost room of the file. */
+/** Returns the innermost room that contains the file. */
 function roomOf(path: string): string | undefined {
   return Object.keys(ROOMS).filter((room) => isBelow(path, room))
     .toSorted((a, b) => b.length - a.length)[0];

@@ -1,6 +1,6 @@
 /**
- * An operator who does what `admin status` says ends each finding, and keeps the data. The findings that are
- * not here are in `lib/simulation/advice_test.ts`, `snapshots_test.ts` and `merged_disks_long_test.ts`.
+ * Tests that following the advice of `admin status` clears each finding and keeps the data. Other
+ * findings are in `lib/simulation/advice_test.ts`, `snapshots_test.ts`, `merged_disks_long_test.ts`.
  */
 import { deepEqual, doesNotMatch, match } from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
@@ -16,13 +16,13 @@ const IN_SIMULATOR = [
   ...["copies-refused", "too-few-members", "not-ready", "restoring"],
 ];
 const PLAIN = "http://127.0.0.1";
-/** Anti-entropy would end some findings before the operator does. */
+/** Anti-entropy is made rare, as it would clear some findings before the operator does. */
 const NO_REPAIR = { "anti-entropy-interval-ms": 600_000 };
 const followed = new Set([...IN_SIMULATOR, "restore-apart", "restore-name-used"]);
 
 /**
- * One cluster lives through the stories in turn. A story is its name, what goes wrong, and for each
- * finding: the code and the nodes, what the next step must say, and the act that does so.
+ * Declares a test in which one cluster goes through the stories in turn. A story has a name, a
+ * cause, and for each finding: its code and nodes, the expected advice, and the steps to follow it.
  */
 function stories(name, origin, found, ...all) {
   for (const [, , ...findings] of all) for (const [id] of findings) followed.add(id.split(" ")[0]);
@@ -63,7 +63,7 @@ const rescue = (ids) => [
   },
 ];
 
-/** Gives up the cluster at the address of n1. */
+/** A finding that is cleared by merging the other cluster at n1's address into this one. */
 const merge = (code, flags) => [
   `${code} n1`,
   /address of n1.* save its keys .* Stop all its nodes.* own disk or on an empty one.* ready, run/,
@@ -75,7 +75,7 @@ const merge = (code, flags) => [
   },
 ];
 
-/** n1 founds a cluster of its own at a port where no member calls, takes writes, and moves back. */
+/** Makes n1 found its own cluster on a port that no member calls, take writes, and move back. */
 async function strayFromCluster(it) {
   it.ownDisk = it.kv("n1");
   await it.start("n1", { ...it.empty(), peers: null, port: it.port("n5") });
@@ -364,7 +364,7 @@ stories(
   ],
 );
 
-/** Takes cold backups, has deletes reaped, and stops these nodes. Returns their flags for a restore. */
+/** Takes cold backups, reaps some deletes, and stops the nodes. Returns flags for the backups. */
 async function outdatedBackups(it, ids) {
   const backups = Object.fromEntries(ids.map((id) => [id, it.empty()]));
   await it.write("n1", 20);
@@ -399,7 +399,7 @@ stories(
   (it) =>
     it.startAll(() => ({
       "n": 2,
-      // In this ring, some ranges have only n2 and n3.
+      // With this seed, some ranges are owned only by n2 and n3.
       "seed": 1,
       "timeout-ms": 1_000,
       "tombstone-grace-ms": 1_000,
@@ -411,7 +411,7 @@ stories(
   }, moveAway("n2")],
   ["two are, and no other node has all their keys", async (it) => {
     const backups = Object.entries(await outdatedBackups(it, ["n2", "n3"]));
-    // The first to decide may end before it has answered the other, which then waits for it.
+    // The first node to decide may exit before answering the other, which then waits for it.
     await Promise.all(backups.map(async ([id, flags]) => {
       const log = await it.refusal(id, flags);
       const isIt = ({ code, nodes }) => code === "down" && nodes.includes(id);
@@ -436,7 +436,7 @@ stories(
         await it.run(next, `--in ${id}`);
       }
       await it.run(next, "accept-loss", "", "--yes");
-      // The step has said that deleted keys may come back, but only those of the lost ranges.
+      // The advice warns that deleted keys may come back, but only in the lost ranges.
       for (const [key, value] of it.backedUp.filter(([key]) => !absent.includes(key))) {
         if ((await it.call("n1", `/kv/${key}`)).ok) it.written.set(key, value);
       }

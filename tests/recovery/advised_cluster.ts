@@ -1,4 +1,7 @@
-/** Nodes that are started by hand, an operator's shell, and the list of the acknowledged writes. */
+/**
+ * A cluster for testing advice: nodes that are started by hand, an operator's shell, and a record
+ * of the acknowledged writes.
+ */
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
@@ -20,14 +23,16 @@ const ADMIN = [
 export const SECRET = "the-secret-of-the-cluster";
 export const ALL = ["n1", "n2", "n3"];
 
-/** A node's flags without their dashes. Null leaves one out, and `env` is the text of an env file. */
+/**
+ * A node's flags, without their dashes. Null omits a flag, and `env` is the text of an env file.
+ */
 type Flags = Record<string, string | number | true | null>;
 
 export class AdvisedCluster {
-  /** The value of each key; null if it was deleted. */
+  /** The acknowledged value of each key, or null if the key was deleted. */
   readonly written = new Map<string, string | null>();
   readonly nodes = new Map<string, Started>();
-  /** The URL that `status` is given. */
+  /** The URL that is passed to `admin status`. */
   asked: string;
   token = "the-token-of-the-clients";
   private readonly ports = freePorts("127.0.0.1", 5);
@@ -50,13 +55,16 @@ export class AdvisedCluster {
     return `${this.directory}/${name}`;
   }
 
-  /** The flag for a store in a new directory, whose name a shell needs quoted. */
+  /**
+   * Creates a new directory, and returns the flag for a store in it. Its name has a space, to test
+   * shell quoting.
+   */
   empty(): Flags {
     Deno.mkdirSync(`${this.directory}/disk ${++this.disks}`);
     return { kv: `${this.directory}/disk ${this.disks}/node.sqlite3` };
   }
 
-  /** Starts or restarts the node with its last flags, and these changes. */
+  /** Starts or restarts the node with its previous flags, modified by `changes`. */
   async start(id: string, changes: Flags = {}): Promise<void> {
     await this.stop(id);
     const before = this.flags.get(id) ?? {
@@ -79,7 +87,10 @@ export class AdvisedCluster {
     this.nodes.set(id, await start(this.directory, args, denoFlags));
   }
 
-  /** Starts a node that ends by itself, be it after it was ready. Returns its log. */
+  /**
+   * Starts a node that is expected to exit by itself, before or after it becomes ready. Returns its
+   * log.
+   */
   async refusal(id: string, changes: Flags): Promise<string> {
     let log = "";
     this.start(id, changes).then(() => (this.nodes.get(id) as Started).stderr, String)
@@ -117,7 +128,7 @@ export class AdvisedCluster {
     this.shell(`deno task admin ${words} --url ${this.asked} --secret-file secret`);
   backUp = () => this.admin("export --complete --out last.jsonl");
 
-  /** Flips a bit of the key's record on these nodes, while they are stopped. */
+  /** Stops the nodes `ids`, and flips a bit of the key's record on their disks. */
   async damage(key: string, ids: string[]): Promise<void> {
     await this.stop(...ids);
     const address = objectAddress(key, positionOf(key));
@@ -126,7 +137,10 @@ export class AdvisedCluster {
     await this.untilReady();
   }
 
-  /** Runs the first command in backticks that has these words. `file` is the operator's own export. */
+  /**
+   * Runs the first command in the advice's backticks that contains `words`. `file` replaces the
+   * placeholder of `--in FILE`.
+   */
   async run(advice: string, words: string, file = "", more = ""): Promise<string> {
     const line = advice.split("`").find((part, i) => i % 2 === 1 && part.includes(words));
     const { code, stdout, stderr } = await this.shell(
@@ -136,14 +150,19 @@ export class AdvisedCluster {
     return stdout;
   }
 
-  /** Runs a command for each path that the advice names, which it gets as it is printed. */
+  /**
+   * Runs a command for each path that the advice names. The path is passed exactly as printed, with
+   * its quotes.
+   */
   async withPaths(advice: string, command: (path: string) => string): Promise<void> {
     const paths = advice.match(/(?<=`)'?\/[^`]*(?=` on )/g);
     ok(paths, `no path is named: ${advice}`);
     for (const path of paths) await this.run(`\`${command(path)}\``, path);
   }
 
-  /** Asks `status --strict` until its answer is as wanted. Returns the findings. */
+  /**
+   * Runs `status --strict` until `holds` accepts its findings and exit code. Returns the findings.
+   */
   async untilStatus(what: string, holds: (findings: Finding[], code: number) => unknown) {
     const access = `--url ${this.asked} --secret-file secret ${this.hasTls ? "--ca ca" : ""}`;
     let findings: Finding[] = [];
@@ -162,7 +181,7 @@ export class AdvisedCluster {
 
   untilWell = () => this.untilStatus("all is well", ({ length }, code) => !length && code === 0);
 
-  /** Waits until these nodes answer `/ready?quorum`. */
+  /** Waits until `/ready?quorum` succeeds on each of the nodes. */
   async untilReady(ids = [...this.nodes.keys()]): Promise<void> {
     for (const id of ids) {
       const answer = () => this.call(id, "/ready?quorum").catch(() => null);
@@ -183,7 +202,7 @@ export class AdvisedCluster {
     });
   }
 
-  /** Puts the value, or deletes the key for null. */
+  /** Puts the value, or deletes the key if `value` is null. */
   async set(id: string, key: string, value: string | null, headers = {}): Promise<void> {
     const body = value === null ? null : new TextEncoder().encode(value);
     const init = { headers, ...body ? { method: "PUT", body } : { method: "DELETE" } };

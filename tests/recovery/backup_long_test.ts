@@ -15,7 +15,7 @@ import { until } from "../support/until.ts";
 import { call, contextOf, get, put } from "../support/rest_calls.ts";
 import { PROJECT } from "../support/sources.ts";
 
-/** No repair, so that replicas stay as different as a test has made them. */
+/** Settings that turn off repair, so that replicas stay as different as a test has made them. */
 const QUIET = { antiEntropyIntervalMs: 0, reapIntervalMs: 0, gossipIntervalMs: 100 };
 const VERSION: Version = {
   value: "YQ==",
@@ -46,7 +46,9 @@ async function admin(cluster: RunningCluster, args: string[], input = "") {
   return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
 }
 
-/** Stands between the reader and a member, for each request that reads records. */
+/**
+ * An interceptor for each request that reads records from the member `id`. `ask` sends the request.
+ */
 type Between = (id: string, ask: () => Promise<RecordPage>) => Promise<RecordPage>;
 
 async function readAll(cluster: RunningCluster, between: Between = (_, ask) => ask()) {
@@ -248,7 +250,10 @@ Deno.test("backup: replicas that differ or fail", async (t) => {
 Deno.test("backup: the only copy of a key moves between the reads of two members", async (t) => {
   const config = { ...QUIET, n: 1, r: 1, w: 1, handoffIntervalMs: 50 };
   await withCluster({ nodes: 2, config, allowFaults: true }, async (cluster) => {
-    /** Reads `early` first, then lets `move` happen, and only then reads the others. */
+    /**
+     * Returns an interceptor that reads from the member `early` first, then runs `move`, and only
+     * then reads from the others.
+     */
     const moving = (early: string, move: () => Promise<void>): Between => {
       const moved = Promise.withResolvers<void>();
       let hasBegun = false;

@@ -1,6 +1,6 @@
 /**
- * Real processes with replaced, restored and damaged disks: acknowledged keys are never reported absent, and in
- * the end every node counts for reads again.
+ * Tests real processes with replaced, rolled-back and damaged disks. Acknowledged keys must never
+ * be reported absent, and in the end every disk must be trusted again.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -51,7 +51,7 @@ function named(count: number, prefix = "key"): string[] {
   return Array.from({ length: count }, (_, i) => `${prefix}-${i}`);
 }
 
-/** Waits until every node answers every key. */
+/** Waits until every key can be read through every node. */
 async function allReadable(
   cluster: Pick<RunningCluster, "nodes">,
   keys: readonly string[],
@@ -75,7 +75,10 @@ async function allSettled(cluster: RunningCluster): Promise<void> {
   });
 }
 
-/** A new cluster knows the ids of its data directories, and no node needs recovery. */
+/**
+ * Asserts that a new cluster knows the ids of its data directories, and that no node needs
+ * recovery.
+ */
 async function assertFounded(cluster: RunningCluster): Promise<void> {
   const initialConfig = JSON.parse(await Deno.readTextFile(join(cluster.dataDir, "cluster.json")));
   for (const [i, { id, data }] of cluster.nodes.entries()) {
@@ -106,7 +109,7 @@ Deno.test("a node with a replaced disk that starts first and alone hides no ackn
     assert.match(refused.json.detail, /disk of n3 was replaced.*copied from n1, n2/);
 
     await cluster.restart("n1");
-    // n3 must merge from both n1 and n2, so reads must still wait for n2.
+    // n3 must refill from both n1 and n2, so its disk is not trusted until n2 is back.
     await until("n3 waits for n2 alone", async () => {
       const { recovery } = await statusOf(cluster, "n3");
       return recovery.waitingFor.join() === "n2";
@@ -141,7 +144,7 @@ Deno.test("an older copy of a disk does not count for reads until it has recover
       await cluster.restart("n1");
       await allSettled(cluster);
       await fill(cluster, "n1", late);
-      // The others learn by gossip how much n1 has written since this start.
+      // The other nodes learn by gossip how much n1 has written since this start.
       await until("the others have all keys of n1", async () => {
         const held = await Promise.all(["n2", "n3"].map((id) => view.keys(id)));
         return held.every((each) => each.keys.length === keys.length);
@@ -150,7 +153,7 @@ Deno.test("an older copy of a disk does not count for reads until it has recover
       await Deno.remove(data, { recursive: true });
       await copyDirectory(backup, data);
 
-      // While n2 is paused, n1 cannot complete its recovery, so its state can be checked.
+      // While n2 is paused, n1 cannot finish its refill, so its state can be checked.
       await cluster.pause("n2");
       await cluster.restart("n1");
       await until("n1 waits for n2", async () => {
@@ -171,7 +174,10 @@ Deno.test("an older copy of a disk does not count for reads until it has recover
   });
 });
 
-/** Removes the data ids, as in a configuration that was written by hand. */
+/**
+ * Removes the directory ids from `cluster.json`, so that it looks like a hand-written
+ * configuration.
+ */
 async function removeDataIds(dataDir: string): Promise<void> {
   const path = join(dataDir, "cluster.json");
   const initialConfig = JSON.parse(await Deno.readTextFile(path));

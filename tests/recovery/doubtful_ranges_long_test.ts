@@ -1,4 +1,7 @@
-/** Real processes lose W disks of some ranges at once: the doubt is told, and each way out works. */
+/**
+ * Tests real processes that lose W disks of some ranges at once: the ranges are reported as in
+ * doubt, and each remedy works.
+ */
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { withCluster, withDirectory } from "../support/live_cluster.ts";
@@ -36,7 +39,7 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
           await Deno.rename(cluster.node(id).data, join(volumes, id + suffix));
           await Deno.mkdir(cluster.node(id).data);
         }
-        // Without n1 neither can end its refill before the other has begun.
+        // n1 starts last, so that neither victim can finish its refill before the other has begun.
         await Promise.all(VICTIMS.map((id) => cluster.restart(id)));
         await cluster.restart("n1");
         for (const { id } of cluster.nodes) await untilQuorum(id);

@@ -1,4 +1,7 @@
-/** Real processes lose all disks of some ranges: the loss is told, and each way out works. */
+/**
+ * Tests real processes that lose all disks of some ranges: the loss is reported, and each remedy
+ * works.
+ */
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { askClusterOf, whyNoRefill } from "../../nodes/process/ask_peers.ts";
@@ -20,7 +23,8 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
   withDirectory(async (volumes) => {
     let log = "";
     const onOutput = (id: string, line: string) => void (log += `${id} | ${line}\n`);
-    // The story needs a range that n1 does not own, and one random ring in 60 has none.
+    // The seed is fixed, because the test needs a range that n1 does not own, and one random ring
+    // in 60 has none.
     await withCluster({ nodes: 5, config: CONFIG, seed: 1, onOutput }, async (cluster) => {
       const { run, json } = operatorOf(cluster);
       const { url } = cluster.node("n1");
@@ -43,7 +47,7 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
       const backup = join(volumes, "backup.jsonl");
       await json(0, "export", "--out", backup);
 
-      /** The keys by the status of their reads, or by the code of their problem. */
+      /** Reads all keys, and groups them by HTTP status, or by problem code if the read failed. */
       const read = async (query = STRICT) => {
         const answers = await Promise.all(KEYS.map((key) => get(url, key, query)));
         return Object.groupBy(KEYS, (_, i) => {
@@ -171,7 +175,8 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
         deepEqual((await read())["range-lost"], lostKeys);
         equal((await json(0, "accept-loss", "--yes")).committed, true);
         equal((await json(0, "status")).lostRanges, 0);
-        // An owner may hear of it from a peer before the operator's own request arrives.
+        // Any member may log the acceptance: an owner may hear of it from a peer before the
+        // operator's request arrives.
         await until("a member logs it", () => log.includes("an operator has accepted the loss"));
         await restartVictims(() => Promise.resolve());
         deepEqual({ ...await read() }, { "200": others(lostKeys), "absent": lostKeys });

@@ -1,4 +1,4 @@
-/** An operator makes the usual slips in a restore, is told of each, and follows the advice. */
+/** Tests the usual mistakes in a restore: each is reported, and following the advice fixes it. */
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { dirname } from "node:path";
@@ -20,7 +20,10 @@ function snapshots(it: AdvisedCluster) {
   return (id: string) => copyOf(kept[id]);
 }
 
-/** When the stopped node last ran, after that time was moved back by `agedMs`. */
+/**
+ * Moves the time at which the stopped node last ran back by `agedMs`, and returns the resulting
+ * time.
+ */
 async function lastRan(location: string, agedMs = 0): Promise<string> {
   const store = await openStorage({ location });
   const atMs = store.lastRun.atMs - agedMs;
@@ -29,7 +32,7 @@ async function lastRan(location: string, agedMs = 0): Promise<string> {
   return new Date(atMs).toISOString();
 }
 
-/** Starts a node that does not get ready, and stops it once its status is as wanted. */
+/** Starts a node that will not become ready, and stops it once `holds` accepts the status. */
 async function giveUp(it: AdvisedCluster, id: string, flags, holds): Promise<void> {
   const ended = it.start(id, flags).catch(() => {});
   let status;

@@ -1,4 +1,4 @@
-/** An id or a disk from the past returns to a cluster of real processes. */
+/** Tests what happens when an old node id or an old disk returns to a cluster of real processes. */
 import { deepEqual, equal, match } from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
@@ -78,7 +78,8 @@ Deno.test("a backup of store format 1 brings no deleted key back, and its file i
           cpSync(backup, join(dataDir, "n4"), { recursive: true });
           await cluster.restart("n4");
           const warnings = async () => String((await statusOf("n4")).warnings);
-          // The node does not answer while it starts again on an empty store.
+          // Errors are ignored, because the node does not answer while it restarts on an empty
+          // store.
           await until("n4 warns", async () => /set aside/.test(await warnings().catch(() => "")));
           await until("the cluster is healthy again", isHealthy);
           await operatorOf(cluster).json(0, "repair");
@@ -117,7 +118,7 @@ Deno.test("an outdated disk whose fellow owners are down says what it waits for"
       await Promise.all([cluster.kill("n2"), cluster.kill("n3")]);
       await Deno.remove(data, { recursive: true });
       cpSync(backup, data, { recursive: true });
-      // It never becomes ready, so the restart fails when the cluster is closed.
+      // n2 never becomes ready, so its restart rejects when the cluster is closed.
       cluster.restart("n2").catch(() => {});
       await until("n2 says why", () => /^n2 \| .*older than .* serves nothing until/m.test(log));
     }));

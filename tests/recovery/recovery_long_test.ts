@@ -1,6 +1,7 @@
 /**
- * The runbook docs/recovery.md works. This test causes each accident, runs the commands of its section
- * as they are written, and compares the cluster with its own list of acknowledged writes.
+ * Tests that the runbook docs/recovery.md works. It causes each failure, runs the commands of that
+ * section as they are written, and compares the cluster with the test's own list of acknowledged
+ * writes.
  */
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { join } from "node:path";
@@ -12,7 +13,7 @@ import { call, contextOf, get, put } from "../support/rest_calls.ts";
 import { PROJECT } from "../support/sources.ts";
 
 const PAGE = await Deno.readTextFile(join(PROJECT, "docs", "recovery.md"));
-/** The blocks of commands under each heading that has some. */
+/** The runbook's command blocks, keyed by heading. Sections without commands are left out. */
 const SECTIONS = new Map(
   PAGE.split(/^##+ /m)
     .map((text) => [text.split("\n")[0], pageOf("", text).blocks.filter(isRun)] as const)
@@ -49,7 +50,7 @@ class Rehearsal {
     this.followed.add(heading);
   }
 
-  /** Kills the nodes, and does `then` for each `$id`. */
+  /** Kills the nodes, and runs the shell command `then` for each, with the node's id in `$id`. */
   crash(ids: readonly string[], then: string): Promise<void> {
     return this.run(
       ids.map((id) => `id=${id}; kill -9 ${pidOf(id)}; wait $(cat $id.pid); ${then}`).join("\n"),
@@ -72,7 +73,7 @@ class Rehearsal {
     equal((await call(url, { method: "DELETE" })).status, 200);
   }
 
-  /** The keys that none of the nodes owns. */
+  /** Returns the keys that none of the nodes `ids` owns. */
   async withoutOwner(keys: readonly string[], ids: readonly string[]): Promise<string[]> {
     const lacking: string[] = [];
     for (const key of keys) {
@@ -83,7 +84,9 @@ class Rehearsal {
     return lacking;
   }
 
-  /** Waits until the running nodes believe these ones up, or down. */
+  /**
+   * Waits until the running nodes believe that the nodes `ids` are up, or down if `up` is false.
+   */
   untilSeen(ids: readonly string[], up: boolean): Promise<void> {
     const watchers = ["n1", "n2", ...up ? DEAD : []];
     return until(`${ids} count as ${up ? "up" : "down"}`, async () => {
@@ -124,7 +127,7 @@ Deno.test("recovery: each story of the runbook ends with every key that can be s
       ok(isDone, "the later stories need this one's cluster");
     };
     const lose = (keys: readonly string[]) => keys.forEach((key) => drill.ledger.set(key, null));
-    /** Exports, writes more, and ends the three nodes for good. */
+    /** Exports the data, writes more keys, and destroys the three nodes. */
     const loseMachines = async (prefix: string) => {
       await drill.follow("Before anything happens");
       lose(await drill.withoutOwner(await drill.write(prefix), ["n1", "n2"]));

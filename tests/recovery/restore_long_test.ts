@@ -1,4 +1,4 @@
-/** What an operator does to bring keys back, with the command `admin` on a real cluster. */
+/** Tests how an operator brings keys back with the `admin` command, on a real cluster. */
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { join } from "node:path";
 import { Access } from "../../cli/admin/access.ts";
@@ -24,7 +24,10 @@ const ODD_KEY = "\uFEFFä/\0\n";
 const remove = (url: string, key: string, query = "w=3&r=3") =>
   call(`${url}/kv/${encodeURIComponent(key)}?${query}`, { method: "DELETE" });
 
-/** The keys and the last line of an export. Throws as an import does. */
+/**
+ * Returns the keys and the last line of an export file. Throws for a file that an import would
+ * reject.
+ */
 async function contentsOf(file: string) {
   const reader = new ExportReader(file);
   const lines = (await Array.fromAsync(reader.records((await Deno.open(file)).readable))).flat();
@@ -189,7 +192,8 @@ Deno.test("restore: a cluster of which a part is gone", (t) =>
       const [whole, rest] = [join(directory, "whole.jsonl"), join(directory, "rest.jsonl")];
       const owned: Record<string, string[]> = { n1: [], n2: [] };
       for (let i = 0; i < 20; i++) {
-        // Any other node might stand in for the owner, and acknowledge a key that it does not keep.
+        // The put goes to the owner, because any other node might stand in for it and acknowledge a
+        // key that it does not keep.
         const [owner] = await new ClusterView(cluster).primaries(`k${i}`) as [string];
         deepEqual((await put(cluster.node(owner).url, `k${i}`, "v")).json.acks, [owner]);
         owned[owner]?.push(`k${i}`);

@@ -1,4 +1,7 @@
-/** The data of each released version opens whole, under a launcher and in nodes started by hand. */
+/**
+ * Tests that the data of each release opens without loss, under a launcher and in nodes started by
+ * hand.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { ClusterView } from "../../cluster/client/cluster_view.ts";
@@ -23,7 +26,10 @@ async function read(url: string, key: string): Promise<{ values: string[]; conte
   return { values: values.toSorted(), context: answer.headers.get(CONTEXT) ?? "" };
 }
 
-/** Every key has its values, every tombstone is there, and a new write supersedes what it has seen. */
+/**
+ * Asserts that every key has its values, every tombstone is there, and a new write supersedes what
+ * it has seen.
+ */
 async function assertWhole(url: string, written: Written): Promise<void> {
   for (const [key, { values }] of Object.entries(written)) {
     const found = await read(url, key);
@@ -38,7 +44,7 @@ async function assertWhole(url: string, written: Written): Promise<void> {
   for (const key of ["early-siblings", "early-deleted", "early-large"]) {
     assert.deepEqual(await put(key, { [CONTEXT]: (await read(url, key)).context }), ["new"]);
   }
-  // A context that the release gave to a client is as good as a new one.
+  // A context that the old release gave to a client must work like a new one.
   assert.deepEqual(await put("early-0", { [CONTEXT]: written["early-0"]?.context ?? "" }), ["new"]);
   assert.deepEqual(await put("early-replaced", {}), ["new", "second"]);
 }
@@ -47,7 +53,10 @@ async function ask(url: string, path: string, secret = "") {
   return await (await fetch(url + path, { headers: { authorization: `Bearer ${secret}` } })).json();
 }
 
-/** All nodes know each other, have one cluster id, and none has taken its disk for replaced or restored. */
+/**
+ * Asserts that all nodes know each other and share one cluster id, and that none considers its disk
+ * replaced or rolled back.
+ */
 async function assertOneCluster(urls: readonly string[], secret: string): Promise<void> {
   const statuses = () => Promise.all(urls.map((url) => ask(url, "/status", secret)));
   await until("all nodes are settled, and see each other", async () => {
@@ -108,7 +117,7 @@ for (const commit of RELEASES) {
         for (const [i, port] of freePorts("127.0.0.1", 3).entries()) {
           const home = join(directory, `n${i + 1}`);
           await Deno.writeTextFile(join(home, "secret"), secret);
-          // The nodes are on new ports, so they have to be told where one of them is.
+          // The nodes run on new ports, so each needs `--join` with the address of the first.
           const joining = nodes.slice(0, 1).flatMap(({ ready }) => ["--join", ready.url]);
           const flags = ["--port", `${port}`, "--secret-file", join(home, "secret"), ...joining];
           nodes.push(await start(home, flags));
@@ -138,7 +147,7 @@ for (const commit of RELEASES.slice(2)) {
       await withCluster({ nodes: 1, config: { n: 1, r: 1, w: 1 } }, async (cluster) => {
         await operatorOf(cluster).json(0, "import", "--in", join(directory, "export.jsonl"));
         const { url } = cluster.node("n1");
-        // A context is valid only in the cluster that gave it out.
+        // The context is read again, because a context is valid only in the cluster that issued it.
         const { context } = await read(url, "early-0");
         await assertWhole(url, { ...written, "early-0": { ...written["early-0"], context } });
       });
@@ -163,7 +172,8 @@ Deno.test("data of 036b341: a member needs its cluster's file once, and no peer 
       return await ask(node.ready.url, "/status", secret).finally(() => node.end("SIGTERM"));
     };
     const before = await statusOf(first);
-    // Only a peer can tell whether the migrated store is an old backup.
+    // The disk is unconfirmed at first, because only a peer can tell whether the migrated store is
+    // rolled back.
     assert.deepEqual([before.ready, before.recovery.status], [true, "unconfirmed"]);
     const after = await statusOf(await start(home, flags));
     assert.deepEqual([after.clusterId, after.dataId], [before.clusterId, before.dataId]);

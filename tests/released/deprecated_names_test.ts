@@ -1,6 +1,6 @@
 /**
- * A deprecated name has the same effect or value as the current one. That none is missing is the
- * subject of `interface_long_test.ts`.
+ * Tests that each deprecated name has the same effect or value as the current one.
+ * `interface_long_test.ts` tests that no released name is missing.
  */
 import assert from "node:assert/strict";
 import { clusterFlags, initialConfigOptions, newCommand } from "../../cli/options.ts";

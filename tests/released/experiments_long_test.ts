@@ -1,4 +1,7 @@
-/** Every experiment that a release has run opens whole, and is not judged by later rules. */
+/**
+ * Tests that every experiment run by a release still opens completely, and is not judged by later
+ * rules.
+ */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -66,7 +69,8 @@ for (const release of recorded) {
 }
 
 Deno.test("the own experiment of each release's manual runs", async () => {
-  // A set, because several manuals show the same file. The first release had no own experiments.
+  // The definitions go into a set, because several manuals show the same file. The first release is
+  // skipped, as users could not define experiments in it.
   const definitions = new Set(
     releasesFrom("04a3087").map((release) => {
       const page = releasesFrom("86f67dd0").includes(release) ? "questions.md" : "experiments.md";

@@ -1,4 +1,6 @@
-/** The files that each release made still work. `tools/record_release.ts` records them. */
+/**
+ * Tests that the files that each release made still work. `tools/record_release.ts` records them.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
@@ -37,7 +39,8 @@ testEach("shard1", "the shards of an experiment are merged", (dir) =>
 
 testEach("shard1", "an experiment that was stopped goes on", (dir) =>
   withDirectory(async (out) => {
-    // Without its shard, the first half is a whole run that was stopped after one point.
+    // With its `shard` field cleared, the first shard looks like an unsharded run that was stopped
+    // after one point.
     const points = Deno.readTextFileSync(join(dir, "shard1", "points.jsonl"))
       .replace('"shard":"1/2"', '"shard":null');
     Deno.writeTextFileSync(join(out, "points.jsonl"), points);

@@ -1,6 +1,6 @@
 /**
- * Everything that a release offered is still there. To rename something, keep its released name in
- * `lib/deprecated_names.ts`.
+ * Tests that everything that a release offered is still there. To rename something, keep its
+ * released name in `lib/deprecated_names.ts`.
  */
 import assert from "node:assert/strict";
 import { PROJECT } from "../support/sources.ts";

@@ -1,6 +1,7 @@
 /**
- * The simulator hands messages over as they are, past the wire and its guards. So samples of what the
- * replicas of each release send and store are taken through both here. `MESSAGE_SEEDS` gives more.
+ * The simulator delivers messages as objects, bypassing the wire format and its validation. So this
+ * test passes samples of what each release's replicas send and store through both. `MESSAGE_SEEDS`
+ * sets how many seeds are sampled.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -16,7 +17,10 @@ import { RELEASES, withRelease } from "./released.ts";
 const SEEDS = Deno.env.get("MESSAGE_SEEDS") ?? "20";
 const writer = new RpcWriter(null);
 
-/** For each kind of sample: what its reader gets, or a string that says why it is refused. */
+/**
+ * For each kind of sample, a function that returns what the receiver decodes, or a string that says
+ * why it is rejected.
+ */
 const RECEIVE = {
   requests(request) {
     const { method, params } = parseMessage(writer.request(1, request));
@@ -47,7 +51,7 @@ function withLaterFields(sample) {
   );
 }
 
-// The first release has another protocol, and cannot be upgraded node by node.
+// The first release is skipped: it has a different protocol, and cannot be upgraded node by node.
 for (const release of RELEASES.slice(1)) {
   Deno.test(`what the replicas of ${release} send and store is accepted`, () =>
     withRelease(release, async (project) => {

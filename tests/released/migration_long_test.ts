@@ -1,4 +1,6 @@
-/** The migration of a store file of format 1, killed at each of its steps. */
+/**
+ * Tests the migration of a store file of format 1, with the process killed at each of its steps.
+ */
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { PROJECT } from "../support/sources.ts";

@@ -1,4 +1,7 @@
-/** The migration of a store file of format 1: what it carries over, and what happens when it fails. */
+/**
+ * Tests the migration of a store file of format 1: what it carries over, and what happens when it
+ * fails.
+ */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
@@ -110,7 +113,8 @@ Deno.test("migration: a newer format is refused, and its files stay the same byt
       for (const suffix of ["", "-wal"]) assert.deepEqual(after.get(suffix), files.get(suffix));
       assert.deepEqual(names(), before);
     };
-    // An opening of this format would set these encodings right.
+    // Opening the store as the current format would correct these encodings, so they reveal whether
+    // the refusal changed the file.
     const database = new DatabaseSync(location);
     database.exec("UPDATE kv SET v_encoding = 9");
     const killed = await copyOf(location);
@@ -128,7 +132,7 @@ Deno.test("migration: a disk that no peer has confirmed is whole only if its nod
     await withReleasedData("036b341", "launched", async (directory) => {
       const location = join(directory, "n1", "node.sqlite3");
       await inDatabase(location, async (kv) => {
-        // A page for the journal that deletes the node's note of the confirmation.
+        // Append a journal page that deletes the node's record of its confirmation.
         const [last] = await Array.fromAsync(
           kv.list({ prefix: ["j"] }, { reverse: true, limit: 1 }),
         );

@@ -1,4 +1,6 @@
-/** A program that was written against the exports of a release compiles, and finds all of them. */
+/**
+ * Tests that a program written against a release's exports still compiles, and finds all of them.
+ */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -19,8 +21,9 @@ const OPTIONS: ts.CompilerOptions = {
 };
 
 /**
- * `Public` drops private members, with which no two classes are compatible. It also turns methods into
- * functions, because TypeScript lets the parameters of a method become narrower.
+ * Helper types for comparing releases. `Public` drops private members, which make any two classes
+ * incompatible. It also turns methods into function properties, because TypeScript lets a method's
+ * parameters become narrower.
  */
 const HELPERS = `
   type Public<T> = {
@@ -31,8 +34,9 @@ const HELPERS = `
   declare function some<T>(): T;`;
 
 /**
- * Today's functions and classes can stand in for the released ones: they take all that those took, and
- * return nothing else. A type keeps its fields.
+ * Returns a module that compiles only if the current functions and classes can replace the released
+ * ones: they accept all that those accepted, and return nothing else. Each type must keep its
+ * fields.
  */
 function comparison(released: string, entry: string, exported: readonly ts.Symbol[]): string {
   const lines = exported.map((symbol) => {
@@ -59,7 +63,7 @@ function exportsOf(file: string): ts.Symbol[] {
   );
 }
 
-/** What the compiler says of each module in the project. */
+/** Compiles the modules in the project, and returns the errors of each. */
 function errorsOf(project: string, modules: readonly string[]): string[][] {
   const files = modules.map((_, i) => join(project, `module${i}.ts`));
   for (const [i, file] of files.entries()) Deno.writeTextFileSync(file, modules[i]);
@@ -77,9 +81,10 @@ const BY_HAND = `resolve([{ value: new Uint8Array(), contentType: "text/plain" }
 const OPTION = `const resolve: NonNullable<client.ClientOptions["resolve"]> =`;
 
 /**
- * 0.2.0 let a program call its `resolve` option with plain siblings, and 0.3.0 let that option use `text`
- * and `json`. No type allows both, as the call would then throw. So the first program must name the type
- * `Resolver`, as `docs/upgrading.md` says.
+ * Checks two released uses of the `resolve` option. In 0.2.0 a program could call its own `resolve`
+ * with plain siblings, and in 0.3.0 `resolve` could use `text` and `json`. No type allows both, as
+ * the call would then throw. So the first program must name the type `Resolver`, as
+ * `docs/upgrading.md` says.
  */
 function assertResolvers(project: string): void {
   const programs = [
@@ -102,7 +107,7 @@ async function assertKept(project: string, release: string, entry: string): Prom
   assert.deepEqual(errorsOf(project, [code]), [[]]);
 
   const values = exported.filter(isValue).map(({ name }) => name);
-  // That entry only replaces globals.
+  // Only the entry `globals` exports no values, because it just replaces globals.
   assert.equal(values.length === 0, entry === "globals");
   for (const runtime of RUNTIMES) {
     const code = `import * as all from "dynamo-simulator/${entry}";
@@ -123,8 +128,9 @@ Deno.test("the package has the released exports, with compatible types", (t) =>
       await Deno.mkdir(join(project, release));
       for (const file of files) {
         const text = await Deno.readTextFile(join(types, `${file}.txt`));
-        // A simulated cluster hands out clients, and two classes with private members never match. So
-        // it gets today's, which the step for `client` compares with the released one.
+        // The released simulation's types are linked to the current client class, because two
+        // classes with private members never match. The step for `client` compares that class with
+        // the released one.
         const linked = text.replace(/(?<=^import .* from )"\.\/client\.cjs"/m, `"${CLIENT}"`);
         await Deno.writeTextFile(join(project, release, file), linked);
       }

@@ -1,4 +1,4 @@
-/** The programs of released versions, for tests of upgrades. They come from the repository's history. */
+/** Checks out released versions from the repository's history, for tests of upgrades. */
 import { join } from "node:path";
 import { madeOnce } from "../support/made_once.ts";
 import { PROJECT } from "../support/sources.ts";
@@ -15,18 +15,19 @@ export const RELEASES = [
 export type Release = typeof RELEASES[number];
 export const LATEST = RELEASES.at(-1) as Release;
 
-/** That release and all later ones. */
+/** Returns the release `first` and all later ones. */
 export const releasesFrom = (first: Release): Release[] => RELEASES.slice(RELEASES.indexOf(first));
 
 /**
- * Runs `work` with a temporary directory that has the files of a release, which it must not change. A
- * program in it uses the release's own `deno.json` and `deno.lock`.
+ * Runs `work` with a temporary directory that holds the files of a release. `work` must not change
+ * them. A program in that directory uses the release's own `deno.json` and `deno.lock`.
  */
 export async function withRelease(
   commit: Release,
   work: (project: string) => Promise<void>,
 ): Promise<void> {
-  // Deno compiles a release anew for each directory, so all tests share one.
+  // All tests share one directory per release, because Deno would compile the release again for
+  // each new directory.
   await work(await madeOnce(commit, (project) => checkOut(commit, project)));
 }
 
@@ -52,7 +53,7 @@ async function checkOut(commit: Release, project: string): Promise<void> {
   }
 }
 
-/** Null if the program succeeds. */
+/** Runs a program. Returns a description of its failure, or null if it succeeds. */
 async function failureOf(program: string, args: string[], cwd: string): Promise<string | null> {
   try {
     const { success, stderr } = await new Deno.Command(program, { args, cwd }).output();

@@ -1,4 +1,7 @@
-/** The data that released versions wrote: see `tools/make_data_fixtures.ts`. */
+/**
+ * Gives tests the data directories that released versions wrote. `tools/make_data_fixtures.ts`
+ * creates them.
+ */
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -10,7 +13,7 @@ import { withDirectory } from "../support/live_cluster.ts";
 import type { Release } from "./released.ts";
 import { PROJECT } from "../support/sources.ts";
 
-/** For each key its values in base64, and the context that a client got with them. */
+/** Maps each key to its values in base64, and to the context that a client got with them. */
 export type Written = Readonly<Record<string, { values: string[]; context: string }>>;
 
 /** Runs `work` with a temporary copy of one of the release's data directories. */
@@ -42,7 +45,10 @@ export async function moveToFreePorts(directory: string): Promise<void> {
   }
 }
 
-/** A store of format 1. Its early keys are in rows, and its late ones are only in the journal. */
+/**
+ * Runs `work` with a single store of format 1. Its early keys are in rows, and its late keys are
+ * only in the journal.
+ */
 export function withLoneStore(
   work: (location: string, written: Written) => Promise<void>,
 ): Promise<void> {

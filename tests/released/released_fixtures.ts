@@ -1,4 +1,4 @@
-/** For tests of the files that releases made, in `tests/fixtures/interface`. */
+/** Helpers for testing the files that releases made, which are in `tests/fixtures/interface`. */
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,21 +9,22 @@ import { PROJECT } from "../support/sources.ts";
 import { Checkout } from "../survey/checkout.ts";
 import { FIXTURES, releases } from "../survey/released_names.ts";
 
-/** The content of a `.json` or `.json.br` file. */
+/** Reads and parses a `.json` or `.json.br` file. */
 export function readJson(...parts: string[]) {
   const path = join(...parts);
   const bytes = readFileSync(path);
   return JSON.parse((path.endsWith(".br") ? brotliDecompressSync(bytes) : bytes).toString());
 }
 
-/** Kinds that no recorded release has yet. */
+/** The fixture files that no recorded release has yet. */
 const UNRELEASED: readonly string[] = [];
 
 const thisVersion = () => madeOnce("saved", (dir) => recordWork(new Checkout(PROJECT, dir), dir));
 
 /**
- * Declares a test for each release that made this file. What a program of the recorder makes is also
- * taken from this version, so that the program still works when the next release needs it.
+ * Declares a test for each release that made `file`. If one of the recorder's programs makes that
+ * file, the test also runs on this version's output, so that the program still works when the next
+ * release needs it.
  */
 export function testEach(
   file: string,
@@ -40,7 +41,7 @@ export function testEach(
   }
 }
 
-/** `actual` has all that `expected` has, and may have more fields. */
+/** Asserts that `actual` contains everything in `expected`. It may have more fields. */
 export function assertKeeps(actual: unknown, expected: unknown, path = ""): void {
   if (typeof expected !== "object" || expected === null) {
     return assert.equal(actual, expected, `${path} is ${actual} instead of ${expected}`);

@@ -1,4 +1,7 @@
-/** A rolling upgrade and its way back: hand-started nodes are replaced one by one, under load. */
+/**
+ * Tests a rolling upgrade and a rolling downgrade: nodes started by hand are replaced one by one,
+ * under load.
+ */
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { ClusterView } from "../../cluster/client/cluster_view.ts";
@@ -22,14 +25,17 @@ import { put } from "../support/rest_calls.ts";
 const CLIENTS = 4;
 const SETTLE_MS = 60_000;
 /**
- * A probe asks whether all owners understand each other, not how fast. On a busy machine, one that has
- * just started and takes in its hints can be slower than the usual timeout.
+ * The options of requests that check whether all owners understand each other. The timeout is long,
+ * because on a busy machine a node that has just started and is receiving its hints can exceed the
+ * usual one.
  */
 const PROBE = { sloppy: false, timeoutMs: 8_000 };
 
-/** The releases to which the tests also go back, and which then import an export of this version. */
+/**
+ * The releases to which the tests also downgrade. These must then import an export of this version.
+ */
 const PREVIOUS = releasesFrom("e82594cd");
-/** These list keys, as this version does. */
+/** The releases that can list keys, as this version can. */
 const LISTING = releasesFrom("86f67dd0");
 
 export function testUpgrade(release: Release): void {
@@ -63,7 +69,8 @@ export function testHints(release: Release): void {
       try {
         const ledger = new Ledger();
         await underLoad(cluster, ledger, async () => {
-          // All stand-ins of n1 are old, and all of n4 are new. n4 is down twice: first it stays old.
+          // n1's stand-ins all run the old release, and n4's all run the new one. n4 goes down
+          // twice, and returns first as the old release.
           for (const id of ["n1", "n2", "n3"]) await missWrites(cluster, id, current);
           await missWrites(cluster, "n4", program);
           await missWrites(cluster, "n4", current);
@@ -77,7 +84,10 @@ export function testHints(release: Release): void {
   });
 }
 
-/** Writes to a node's keys while it is down, starts it as `program`, and waits until it has them. */
+/**
+ * Writes to a node's keys while it is down, restarts it with `program`, and waits until it has the
+ * writes.
+ */
 async function missWrites(cluster: HandStartedCluster, id: string, program: string): Promise<void> {
   const node = cluster.member(id);
   const other = cluster.member(id === "n1" ? "n2" : "n1");
@@ -100,7 +110,10 @@ async function missWrites(cluster: HandStartedCluster, id: string, program: stri
   await until("no hint is left", async () => await view.hints() === 0);
 }
 
-/** After the upgrade, the nodes of `back` return to the release. n4 has joined as this version. */
+/**
+ * Upgrades the nodes one by one, and then downgrades the nodes in `back` to the release. n4 joins
+ * in between, running this version.
+ */
 async function upgrade(
   release: Release,
   released: string,
@@ -128,7 +141,8 @@ async function upgrade(
         await assertListsOrSaysWhy(cluster, id, LISTING.includes(release) ? 0 : oldNodes);
         assert.equal((await operatorOf(cluster).json(0, "status")).lostRanges, 0);
         if (upgraded > 0) continue;
-        // The founder admits the new node: it is new in one order, and old in the other.
+        // The founder admits the new node. In one order of upgrades the founder already runs this
+        // version, and in the other the release.
         await cluster.join(current);
         await cluster.untilJoined();
         await untilAllAreUp(cluster);
@@ -161,7 +175,7 @@ async function exportOf(cluster: HandStartedCluster): Promise<string> {
   return out;
 }
 
-/** `admin` is the program of a release. */
+/** Asserts that `admin`, the admin program of a release, can import the text `exported`. */
 function assertImports(admin: string, cluster: HandStartedCluster, exported: string) {
   return withDirectory(async (directory) => {
     const file = join(directory, "export.jsonl");
@@ -178,7 +192,10 @@ function assertImports(admin: string, cluster: HandStartedCluster, exported: str
   });
 }
 
-/** A node of 0.4.0 or earlier refuses the batch, and gets its calls one by one. */
+/**
+ * Asserts that a client with `multiplex` works on every node. A node of 0.4.0 or earlier refuses
+ * the batch, and then gets the calls one by one.
+ */
 async function assertMultiplexWorks({ nodes }: HandStartedCluster, step: string): Promise<void> {
   for (const { id, url } of nodes) {
     const client = new DynamoClient({ nodes: [url], multiplex: true });
@@ -187,7 +204,10 @@ async function assertMultiplexWorks({ nodes }: HandStartedCluster, step: string)
   }
 }
 
-/** One step of a rolling change. Writes are acknowledged before the stop, and while the node is down. */
+/**
+ * Restarts one node with `program`, as one step of a rolling change. Writes must be acknowledged
+ * before the stop, and while the node is down.
+ */
 async function restartAs(program: string, id: string, cluster: HandStartedCluster, ledger: Ledger) {
   await untilMoreWrites(ledger);
   const node = cluster.member(id);
@@ -236,7 +256,10 @@ export async function untilAllAreUp(cluster: HandStartedCluster): Promise<void> 
   }
 }
 
-/** What is put through any node reaches all three owners, and every node reads it from all three. */
+/**
+ * Asserts that a put through any node reaches all three owners, and that every node reads it from
+ * all three.
+ */
 export async function assertAllServe(cluster: HandStartedCluster, when: string): Promise<void> {
   for (const writer of cluster.nodes) {
     const key = `${when}, through ${writer.id}`;
@@ -253,7 +276,10 @@ export async function assertAllServe(cluster: HandStartedCluster, when: string):
   }
 }
 
-/** An upgrade exposes no key. The secret lists them once R owners of each range can list. */
+/**
+ * Asserts that an upgrade does not expose the list of keys, and that listing with the secret works
+ * once R owners of each range support it.
+ */
 async function assertListsOrSaysWhy(cluster: HandStartedCluster, id: string, unableNodes: number) {
   const { url } = cluster.member(id);
   assert.equal(await statusOf(`${url}/kv`), 403);

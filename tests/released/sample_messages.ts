@@ -19,7 +19,9 @@ function formOf(value) {
   return value !== null && typeof value === "object" ? Object.keys(value).join() : value;
 }
 
-/** Notes the forms of the value and of all its parts; true if one of them is new. */
+/**
+ * Records the shapes of the value and of all its parts. Returns true if one of the shapes is new.
+ */
 function hasNewForm(places, name, value) {
   if (!places.has(name)) places.set(name, { forms: new Set(), parts: new Map() });
   const { forms, parts } = places.get(name);
@@ -41,7 +43,8 @@ function note(kind, message) {
 const { step } = Replica.prototype;
 Replica.prototype.step = function (now, event, effects) {
   if (event.kind === "peer") note("requests", event.request);
-  // A seed may draw a smaller fan-out for its trees. No process has one, so the wire refuses it.
+  // Skip tree replies whose fan-out the seed has reduced. No real process has such trees, so the
+  // wire format rejects them.
   const isDrawnTree = event.reply?.status === "tree" && (this.node?.knobs?.treeFanOut ?? 16) !== 16;
   if (event.kind === "reply" && !isDrawnTree) note("replies", event.reply);
   step.call(this, now, event, {
@@ -53,5 +56,5 @@ Replica.prototype.step = function (now, event, effects) {
 };
 
 for (let seed = 1; seed <= Number(Deno.args[0]); seed++) fuzzSeed(seed);
-// Only a simulated node has such a URL.
+// Only simulated nodes have `sim://` URLs, so they are replaced by `http://`.
 console.log(JSON.stringify(samples).replaceAll("sim://", "http://"));

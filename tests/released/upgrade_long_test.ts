@@ -1,6 +1,6 @@
 /**
- * Clusters with nodes of a release and of this version. Under load, only the latest release is
- * tested here, and the older ones in `upgrade_release_test.ts`.
+ * Tests clusters that mix nodes of a release with nodes of this version. Only the latest release is
+ * tested under load here; `upgrade_release_test.ts` tests the older ones.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -71,7 +71,8 @@ Deno.test("upgrade: a node of 04a3087 joins and restarts among nodes with a sett
 const ZONED = {
   nodes: 5,
   zones: ["a", "a", "a", "b", "b"],
-  // No seed fixes the partitions that a join takes. With 16, the two rules agree on one ring in 500.
+  // A join picks its partitions without a seed. With only 16 partitions, the old and new placement
+  // rules would agree by chance on one ring in 500.
   config: { n: 4, partitions: 64 },
   onOutput: () => {},
 };

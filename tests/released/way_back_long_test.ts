@@ -1,4 +1,7 @@
-/** Releases from 0.3.0 on and this version open each other's stores, also in the middle of a recovery. */
+/**
+ * Tests that this version and the releases from 0.3.0 on can open each other's stores, even in the
+ * middle of a recovery.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { ClusterView } from "../../cluster/client/cluster_view.ts";
@@ -34,7 +37,8 @@ for (const release of releasesFrom("650abf37")) {
         }
         for (const key of KEYS) {
           const read = () => get(cluster.founder.url, key, "r=3&sloppy=false");
-          // 0.3.0 is settled before the fences that it has set again are lifted.
+          // Reads are retried, because 0.3.0 reports "settled" before the fences that it set again
+          // are lifted.
           await until(`all owners of ${key} serve`, async () => (await read()).status !== 503);
           const { status, text } = await read();
           assert.deepEqual([status, text], [200, key]);
@@ -43,7 +47,9 @@ for (const release of releasesFrom("650abf37")) {
           assert.equal((await new ClusterView(cluster).status(id)).keys, KEYS.length);
         }
       };
-      /** n2 gets an empty disk while n1 is down, and then all change to the other program. */
+      /**
+       * Gives n2 an empty disk while n1 is down, and then switches all nodes to the program `to`.
+       */
       const changeDuringRefill = async (from: string, to: string) => {
         await stop("n1");
         await wipe("n2");

@@ -1,4 +1,4 @@
-/** What users kept of a release's pages, lessons and fuzz runs still opens. */
+/** Tests that what users saved from a release's pages, lessons and fuzz runs still opens. */
 import assert from "node:assert/strict";
 import { lessonChecks } from "../../cli/grade/lessons.ts";
 import { readLesson } from "../../islands/lesson/lesson.ts";
@@ -39,7 +39,8 @@ testEach("sandbox.json.br", "a sandbox's link opens with its knobs and acts", as
     await settled();
     assert.equal(machine.refusal.value, null);
     const { scenario: opened, violations } = machine.main.value;
-    // The page lists the clients' requests as its own run made them. Only those by hand are in the link.
+    // Only the requests made by hand are compared, because only they are in the link. The page
+    // takes the other clients' requests from its own run.
     const byHand = ({ workload, ...rest }) => {
       const operations = workload.operations.filter(({ client }) =>
         client === workload.clients - 1

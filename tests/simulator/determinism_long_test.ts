@@ -1,6 +1,6 @@
 /**
- * A seed gives the same trace in another process, in a worker and in a browser. Links to the time
- * machine rely on this.
+ * Tests that a seed gives the same trace in another process, in a worker and in a browser. Links to
+ * the time machine rely on this.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";

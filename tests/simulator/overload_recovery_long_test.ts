@@ -1,4 +1,7 @@
-/** A simulated cluster at 70% of its capacity recovers from a spike, and works its hints off unnoticed. */
+/**
+ * Tests that a simulated cluster at 70% of its capacity recovers from a load spike, and delivers
+ * its hints without slowing clients down.
+ */
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { CausalContext } from "../../lib/dynamo/versions/versions.ts";
@@ -10,11 +13,11 @@ import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { FaultHook } from "../../lib/simulation/world/fault_hook.ts";
 
 const STEPS_PER_SECOND = 200;
-/** What gossip and timers leave for requests. */
+/** The steps per second that remain for requests after gossip and timers. */
 const STEPS_LEFT = 192;
 const KEYS = 800;
 const SLOW_MS = 500;
-/** In periods of ten seconds: the second one has the spike. */
+/** The index of the ten-second period that has the spike. */
 const SPIKE = 1;
 const PERIODS = 14;
 
@@ -25,11 +28,14 @@ interface Case {
   readonly putShare: number;
   readonly queueMax: number;
   readonly isForwarded: boolean;
-  /** The periods after the spike that may still be slow. */
+  /** The number of periods after the spike that may still be slow. */
   readonly recovery: number;
 }
 
-/** The share of requests that fail or are slow in each period, and the hints that are left later. */
+/**
+ * Runs one case. Returns the share of failed or slow requests in each period, and the number of
+ * hints left afterwards.
+ */
 function run({ nodes, config, putShare, queueMax, isForwarded }: Case) {
   const cluster = new SimulatedCluster({
     nodes,
@@ -44,7 +50,8 @@ function run({ nodes, config, putShare, queueMax, isForwarded }: Case) {
       ...config,
     },
   });
-  // The steps of a request: at its coordinator, at each other replica, and at a node that forwards it.
+  // A request costs steps at its coordinator, at each other replica, and at the node that forwards
+  // it, if any.
   const { n } = cluster.config;
   const steps = putShare * (3 + 4 * (n - 1)) + (1 - putShare) * (2 + 3 * (n - 1)) +
     (isForwarded ? 2 * (1 - n / nodes) : 0);
@@ -155,7 +162,10 @@ for (const [name, links] of Object.entries(LINKS)) {
   });
 }
 
-/** The puts at an owner whose two fellow owners are cut off, just after a spike. Each needs a stand-in. */
+/**
+ * Runs puts, just after a spike, at an owner that is cut off from the key's other two owners. Each
+ * put needs a stand-in.
+ */
 function putsThatNeedAStandIn(hook?: FaultHook) {
   const [cut, rest] = [["n1", "n2"], ["n3", "n4", "n5", "n6"]];
   const [fromMs, toMs] = [16_000, 26_000];

@@ -1,4 +1,7 @@
-/** What looks like an overload and is none must cost neither stand-ins nor the delivery of hints. */
+/**
+ * Tests that a situation which only looks like an overload stops neither the use of stand-ins nor
+ * the delivery of hints.
+ */
 import assert from "node:assert/strict";
 import { Run } from "../../lib/simulation/run.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -6,7 +9,10 @@ import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 const NODES = ["n1", "n2", "n3", "n4", "n5", "n6", "n7", "n8"];
 const CONFIG = { partitions: 32, sloppy: true, hintedHandoff: true, gossipIntervalMs: 1_000 };
 
-/** Eight nodes take puts. Returns a function that runs them until a time, and sums up some of them. */
+/**
+ * Starts a simulation in which eight nodes take puts. Returns a function that runs it up to a given
+ * time, and summarises a selection of the puts.
+ */
 function start(faults: readonly object[], more: object = {}) {
   const scenario = parseScenario({
     seed: 1,
@@ -37,7 +43,7 @@ function slow(from: readonly string[], atMs: number, forMs: number) {
   return { kind: "delay", from, atMs, forMs, latency: "1200" };
 }
 
-/** All answers are late for some seconds, which every node takes for an overload. */
+/** A fault that delays all messages for some seconds, which every node mistakes for an overload. */
 const ALL_LATE = { kind: "delay", atMs: 10_000, forMs: 8_000, latency: "uniform(300,600)" };
 const CRASH = { kind: "crash", atMs: 2_000, node: "n2", downMs: 15_000 };
 

@@ -24,7 +24,7 @@ async function run([program = "", ...args]: readonly string[], cwd = PROJECT) {
   return { code, output: await new Blob([stdout, stderr]).text() };
 }
 
-/** A line of one key: process, type, f, value and context. */
+/** One line of a single key's history: process, type, f, value and context. */
 type Line = readonly [number, string, string, (string | string[])?, (number | undefined)?];
 
 const write = (value: string, context?: number, end = "ok"): Line[] => [
@@ -34,7 +34,7 @@ const write = (value: string, context?: number, end = "ok"): Line[] => [
 const read = (...values: string[]): Line[] => [[1, "invoke", "read"], [1, "ok", "read", values]];
 const DELETE: Line[] = [[0, "invoke", "delete"], [0, "ok", "delete"]];
 
-/** Each with the exit code that it must get. */
+/** Small histories, each with a name and the exit code that the checker must return. */
 const SMALL: readonly [string, number, ...Line[][]][] = [
   ["siblings in any order", 0, write("a"), write("b"), read("b", "a")],
   ["a lost sibling", 1, write("a"), write("b"), read("b")],

@@ -147,7 +147,8 @@ Deno.test("a script of operations runs in order, with the context of each client
         operation(2_600, "get", 1),
       ],
     },
-    // Without background work, the healing reads make the replicas equal.
+    // No background repair is configured, so the reads of the healing phase must make the replicas
+    // equal.
     config: { timeoutMs: 500 },
     faults: [{ kind: "partition", atMs: 1_400, forMs: 800, groups: [["n1"], ["clients"]] }],
   });
@@ -161,7 +162,7 @@ Deno.test("a script of operations runs in order, with the context of each client
 });
 
 Deno.test("an open loop on real processes sends while an answer is outstanding", async () => {
-  // A client that waited would spend the whole first phase on one request.
+  // A closed-loop client would spend the whole first phase waiting for one request.
   const live = await runScenarioLive(parseScenario({
     nodes: 3,
     config: { timeoutMs: 3_000 },

@@ -17,13 +17,13 @@ const SCENARIO = parseScenario({
   convergeWithinMs: 120_000,
   faults: [
     { kind: "join", atMs: 200, node: "s1" },
-    // Before other nodes know it, and while it receives its ranges.
+    // These faults hit s1 before other nodes know it, and while it receives its ranges.
     { kind: "loss", atMs: 100, forMs: 1_500, from: ["s1"], probability: 0.05 },
     { kind: "kill", atMs: 600, node: "s1", downMs: 300 },
-    // The node that the harness asks first.
+    // n1 is chosen to leave because it is the node that the harness asks first.
     { kind: "leave", atMs: 1_200, node: "n1" },
     { kind: "replace", atMs: 1_800, node: "n2", by: "s2" },
-    // Already a member, so this has no effect.
+    // n3 is already a member, so this join has no effect.
     { kind: "join", atMs: 1_900, node: "n3" },
   ],
 });
@@ -100,7 +100,7 @@ async function runWithLoss(config: object, operations: number, faults: object[])
 Deno.test("the fault accept-loss ends the loss that wiping all owners has caused", async () => {
   const { moments } = await runWithLoss({}, 6_000, [
     ...["n1", "n2", "n3"].map((node) => ({ kind: "wipe", atMs: 300, node, downMs: 100 })),
-    // The time that the processes take to start is not known.
+    // The fault is repeated, because it is not known how long the processes take to restart.
     ...Array.from({ length: 60 }, (_, i) => ({ kind: "accept-loss", atMs: 500 * i })),
   ]);
   assert.deepEqual(moments, ["accepted", "healing"]);

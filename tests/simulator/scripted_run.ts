@@ -1,4 +1,4 @@
-/** For tests: a scripted simulation that can be looked at while it runs. */
+/** For tests: a scripted simulation that can be inspected while it runs. */
 import { mutantNamed } from "../../lib/simulation/mutants/mutants.ts";
 import { Run } from "../../lib/simulation/run.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -13,7 +13,7 @@ const CONFIG = {
   antiEntropyIntervalMs: 500,
 };
 
-/** The act for every key, at n1. */
+/** Returns one operation `act` for each key, sent to n1. */
 export const each = (act: string, atMs: number, options = {}, keys = KEYS) =>
   keys.map((key, i) => ({
     atUs: (atMs + 5 * i) * 1_000,
@@ -47,7 +47,10 @@ export function play(scenario: never, mutant?: string) {
       while (!run.advance(100_000));
       return run.result();
     },
-    /** The distinct answers to the operations that began within half a second: values, or why not. */
+    /**
+     * Returns the distinct results of the operations that began within half a second after `atMs`:
+     * the number of values, or the reason for a failure.
+     */
     answers: (atMs: number) => [
       ...new Set(
         run.driver.history.operations

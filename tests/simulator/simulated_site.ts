@@ -1,6 +1,6 @@
 /**
- * For tests of advice: simulated machines with an operator's hands on them, a shelf for the disks that are
- * not mounted, and a client that keeps its own list of acknowledged writes.
+ * A fixture for tests of advice: simulated machines, the actions that an operator can take on them,
+ * a shelf for unmounted disks, and a client that keeps its own list of acknowledged writes.
  */
 import { RangeChoice } from "../../cli/admin/backup/range_choice.ts";
 import { valuesOf } from "../../lib/dynamo/versions/versions.ts";
@@ -26,14 +26,16 @@ const FOR_EVER = { atMs: 0, forMs: 1e7 };
 
 export class SimulatedSite {
   readonly world: Simulation;
-  /** The earlier disk of a node, which the operator still has. */
+  /** For each node, its previous disk, which is unmounted but which the operator still has. */
   readonly shelf = new Map<string, SimulatedDisk>();
-  /** What nodes have set aside as outdated. */
+  /** The disks that nodes have set aside as outdated, keyed by node. */
   readonly outdated = new Map<string, SimulatedDisk>();
-  /** The nodes that have ever lost a disk, and those whose machines cannot be started. */
+  /**
+   * The nodes that have ever lost a disk. `dead` holds the nodes whose machines cannot be started.
+   */
   readonly bereft = new Set<string>();
   readonly dead = new Set<string>();
-  /** True for a key that was put, false for one that was deleted after that. */
+  /** The last acknowledged write of each key: true for a put, false for a delete. */
   readonly ledger = new Map<string, boolean>();
   /** The keys whose last write a stand-in has acknowledged (hole 7 of docs/guarantees.md). */
   readonly hinted = new Set<string>();
@@ -83,7 +85,7 @@ export class SimulatedSite {
     if (!this.machine(id).isUp) this.world.processes.start(this.machine(id));
   }
 
-  /** Stops the node, and gives it this disk or an empty one. Returns the one that it had. */
+  /** Stops the node, and gives it `disk` or an empty disk. Returns its previous disk. */
   swap(id: string, disk?: SimulatedDisk): SimulatedDisk {
     const machine = this.machine(id);
     const watcher = this.world.processes.diskWatcher(machine);
@@ -102,7 +104,10 @@ export class SimulatedSite {
     }
   }
 
-  /** As `export --store` and `import`. `onlyLost` is for a disk that is outdated. */
+  /**
+   * Merges a disk's records into the cluster, as `export --store` and `import` would. With
+   * `onlyLost`, meant for an outdated disk, it merges only the lost ranges.
+   */
   merge(disk: SimulatedDisk, onlyLost = false): void {
     const { world } = this;
     const choice = onlyLost ? new RangeChoice(this.view, world.initialConfig, true) : null;
@@ -121,7 +126,10 @@ export class SimulatedSite {
     this.pass(200);
   }
 
-  /** The replies, in the order of the keys. */
+  /**
+   * Sends a request for each key to the node `at`, and returns the replies in the order of the
+   * keys.
+   */
   ask(method: string, keys: readonly string[], at: string, options = {}) {
     const body = { context: null, ...method === "put" && { value: "dg==", contentType: "a/b" } };
     this.answers.clear();
@@ -133,7 +141,10 @@ export class SimulatedSite {
     return keys.map((_, token) => this.answers.get(token));
   }
 
-  /** A key whose write has failed may be there or not, and leaves the list. */
+  /**
+   * Puts or deletes the keys, and updates the ledger. A key whose write failed is removed from the
+   * ledger, because its state is unknown.
+   */
   write(method: "put" | "delete", keys: readonly string[], options = {}): void {
     const [at] = this.running;
     if (at === undefined) return;
@@ -144,7 +155,10 @@ export class SimulatedSite {
     }
   }
 
-  /** The keys whose last acknowledged write is on a disk that is left, or was reaped everywhere. */
+  /**
+   * Returns the keys whose last acknowledged write is on a remaining disk, or was a delete that has
+   * been reaped everywhere.
+   */
   survivors(): string[] {
     const mounted = this.world.machines.filter(({ id }) => !this.dead.has(id)).map(({ disk }) =>
       disk
@@ -157,7 +171,9 @@ export class SimulatedSite {
     }).map(([key]) => key);
   }
 
-  /** Those of the keys that a read of all owners does not find as the list has them. */
+  /**
+   * Reads the keys from all their owners, and returns those whose state differs from the ledger.
+   */
   wrong(keys: readonly string[]): string[] {
     const r = Math.min(this.world.initialConfig.config.n, this.running.length);
     const replies = this.ask("get", keys, this.running[0], { r });

@@ -1,5 +1,5 @@
 /**
- * The conformance tests of record stores with the simulator's disk. Results in virtual time apply to
+ * Runs the conformance tests of record stores on the simulator's disk. Simulated results apply to
  * real disks only if both give the same guarantees.
  */
 import type { DiskState } from "../../lib/dynamo/types/boot.ts";
@@ -160,7 +160,9 @@ class DriveStore implements ConformingStore {
     await Promise.allSettled([...this.inProgress.values()].map(({ promise }) => promise));
   }
 
-  /** A crash: operations in progress may have happened or not, and all of them reject. */
+  /**
+   * Simulates a crash: operations in progress may or may not have happened, and all of them reject.
+   */
   cutOff(): void {
     this.state = "cut off";
     const operations = [...this.inProgress.values()].map(({ operation }) => operation);

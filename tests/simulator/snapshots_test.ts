@@ -1,11 +1,14 @@
-/** Restores of all nodes from snapshots that lie several eras apart, on simulated machines. */
+/**
+ * Tests restores of all nodes from snapshots that were taken several eras apart, on simulated
+ * machines.
+ */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { SimulatedSite } from "./simulated_site.ts";
 
 const ALL = ["n1", "n2", "n3", "n4"];
 const keys = (prefix, length = 16) => Array.from({ length }, (_, i) => `${prefix}${i}`);
 
-/** A cluster that has reaped between its snapshots, and has gone on after them. */
+/** A cluster that reaped tombstones between its nodes' snapshots, and kept running after them. */
 class Backup extends SimulatedSite {
   readonly snapshots = new Map();
   private readonly promised;
@@ -28,7 +31,10 @@ class Backup extends SimulatedSite {
     this.write("delete", keys("kept", 4));
   }
 
-  /** Stops all nodes, and returns the disks that they had. */
+  /**
+   * Stops all nodes and gives each its snapshot, or an empty disk if it is listed in `empty`.
+   * Returns their previous disks.
+   */
   putBack(empty = []) {
     return new Map(
       [...this.snapshots].map((
@@ -217,7 +223,8 @@ Deno.test("snapshots: the flag on one node stops no other, and can be taken back
 
 Deno.test("snapshots: the flag ends a doubt that a start without it has raised", () => {
   const site = new Backup(ALL, { reapIntervalMs: 0 });
-  // Peers store a new start at once.
+  // One start of n1 and n2 is enough to outdate their snapshots, because peers save a new start at
+  // once.
   site.startWith(undefined, ["n1", "n2"]);
   for (const id of ["n1", "n2"]) site.swap(id, site.snapshots.get(id));
   site.startWith(undefined);

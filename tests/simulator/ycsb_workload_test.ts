@@ -1,4 +1,7 @@
-/** A YCSB file draws as YCSB does. The expected shares are from 400 runs of its CoreWorkload. */
+/**
+ * Tests that a YCSB workload file chooses keys as YCSB itself does. The expected shares are from
+ * 400 runs of YCSB's CoreWorkload.
+ */
 import assert from "node:assert/strict";
 import { ScenarioClients } from "../../cluster/scenario/clients.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
@@ -24,7 +27,10 @@ function scenarioOf(rest: string, own = {}, faults = []) {
 const numberOf = ({ key }) => Number(key.slice(1));
 const isNewRead = (operation) => operation.kind === "get" && numberOf(operation) >= 100;
 
-/** The reads of ten runs of one client. `age` counts back from the newest key. */
+/**
+ * Returns the reads of ten runs with one client. A read's `age` is how far its key is behind the
+ * newest key.
+ */
 function readsOf(rest: string, own = {}) {
   const { workload } = scenarioOf(rest, own);
   const random = SeededRandom.from(1);

@@ -1,6 +1,7 @@
 /**
- * For `deno run --preload`: the program runs its code for Windows, and Deno refuses what it refuses
- * there. This is a model of documented behaviour. It is no substitute for a run on Windows.
+ * A module for `deno run --preload` that imitates Windows: the program takes its Windows code
+ * paths, and Deno rejects what it would reject there. This models documented behaviour, and is no
+ * substitute for a run on Windows.
  */
 import { behaveAsOn } from "../../nodes/system/operating_system.ts";
 
@@ -24,7 +25,8 @@ Deno.open = async (path, options) => {
   return file;
 };
 
-// Locks are mandatory. The launcher reads its lock file only while another one holds the lock.
+// File locks are mandatory on Windows. The launcher reads its lock file only while another launcher
+// holds the lock, so such a read always fails.
 Deno.readTextFileSync = (path) => {
   if (String(path).endsWith(".lock")) throw new Error("The file is locked. (os error 33)");
   return readTextFileSync(path);

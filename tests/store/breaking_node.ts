@@ -9,7 +9,7 @@ export class BreakingNode {
   readonly url = `http://127.0.0.1:${this.listener.addr.port}`;
   readonly ended = this.serve();
 
-  /** `json`: what it answers with 200; left out, 404. */
+  /** The server answers with status 200 and `json` as the body, or with 404 if `json` is absent. */
   constructor(private readonly json?: unknown) {}
 
   private async serve(): Promise<void> {
@@ -39,13 +39,13 @@ export class BreakingNode {
     return `${head}content-length: ${body.length}\r\n\r\n${body}`;
   }
 
-  /** One request, with a body that may come in pieces. */
+  /** Reads one request, whose body may arrive in pieces. */
   private async read(connection: Deno.Conn): Promise<void> {
     const bytes = new Uint8Array(65_536);
     let got = "";
     while (!isWhole(got)) {
       const length = await connection.read(bytes).catch(() => null);
-      // Given up by the other side, or by the end of the test.
+      // The connection was closed by the client, or by the end of the test.
       if (length === null) return;
       got += new TextDecoder().decode(bytes.subarray(0, length));
     }

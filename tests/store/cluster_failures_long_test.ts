@@ -48,7 +48,7 @@ Deno.test("five nodes outlast pauses and kill -9", (t) =>
           const again = await get(up[(i + 2) % 4]?.url ?? "", key);
           assert.deepEqual([again.status, again.text], [200, "new"], key);
         }
-        // After the restart, reads at R=3 repair what it missed.
+        // After the restart, reads with R=3 repair the writes that n3 missed.
         await cluster.restart("n3");
         for (const key of keys) {
           const read = await get(cluster.node("n3").url, key, "r=3");
@@ -66,7 +66,8 @@ Deno.test("five nodes outlast pauses and kill -9", (t) =>
         }
         await Promise.all(cluster.nodes.map(({ id }) => cluster.kill(id)));
         for (const { id } of cluster.nodes) await cluster.restart(id);
-        // A node counts for reads only when its peers have confirmed that they remember no later life of it.
+        // A node's disk is trusted only after its peers have confirmed that they remember no later
+        // life of it.
         await until("the nodes have heard from each other", async () => {
           const read = await get(second?.url ?? "", "kept-0");
           assert.notEqual(read.status, 404, read.text);
@@ -91,7 +92,7 @@ Deno.test("five nodes outlast pauses and kill -9", (t) =>
         assert.equal((await put(keeper?.url ?? "", "lonely", "x")).status, 200);
         await Promise.all(others.map(({ id }) => cluster.kill(id)));
         const query = "sloppy=false";
-        // Through the remaining replica, and through a node that must forward to it.
+        // The put is sent to the remaining owner, and to a node that must forward it there.
         for (const url of [keeper?.url ?? "", fallback?.url ?? ""]) {
           const written = await put(url, "lonely", "y", { query });
           const read = await get(url, "lonely", query);

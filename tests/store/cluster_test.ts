@@ -15,7 +15,7 @@ function urlOf(cluster: RunningCluster, index: number): string {
   return cluster.nodes[index]?.url ?? "";
 }
 
-/** The values of the key, sorted, as each node returns them. */
+/** Reads the key through every node, and returns each node's values, sorted. */
 async function valuesEverywhere(cluster: RunningCluster, key: string): Promise<string[][]> {
   return await Promise.all(cluster.nodes.map(async ({ url }) => {
     const answer = await get(url, key);
@@ -75,7 +75,10 @@ async function siblingsAndTheirReconciliation(cluster: RunningCluster): Promise<
   await assertEverywhere(cluster, "cart", ["milk, bread"]);
 }
 
-/** With plain vector clocks one of the two writes would be lost. */
+/**
+ * Checks that two writes with the same context become siblings. With plain vector clocks, one of
+ * them would be lost.
+ */
 async function oneContextTwice(cluster: RunningCluster): Promise<void> {
   const placed = (await call(`${urlOf(cluster, 0)}/ring/raced`)).json;
   const coordinator = placed.preferenceList[0]?.url ?? "";
@@ -160,7 +163,7 @@ async function everyNodeAgreesOnTheRing(cluster: RunningCluster): Promise<void> 
   for (const other of others) assert.deepEqual(other, first);
 }
 
-/** The protocol of `curl --http2-prior-knowledge`. */
+/** Checks HTTP/2 without TLS, as `curl --http2-prior-knowledge` speaks it. */
 async function http2IsSupported(cluster: RunningCluster): Promise<void> {
   const session = connect(urlOf(cluster, 2));
   try {

@@ -1,6 +1,6 @@
 /**
- * A node's file is a Deno KV database also for `@deno/kv` in Node.js, although its table has another
- * layout than Deno KV makes (`nodes/storage/disk/kv_layout.ts`).
+ * Tests that `@deno/kv` in Node.js can open a node's file as a Deno KV database, although its
+ * table's layout differs from the one that Deno KV creates (`nodes/storage/disk/kv_layout.ts`).
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -10,10 +10,13 @@ import { inDirectory, start } from "../../nodes/process/node_under_test.ts";
 import { runIn } from "../package/user_project.ts";
 import { PROJECT } from "../support/sources.ts";
 
-/** Larger than an entry of Deno KV, so that it takes several rows. */
+/** A value that is larger than a Deno KV entry, so that it takes several rows. */
 const VALUE = "0123456789".repeat(20_000);
 
-/** Prints every entry. Then inserts, replaces and deletes, with checks and with an expiry. */
+/**
+ * A Node.js program that prints every entry, and then inserts, replaces and deletes entries, with
+ * checks and with an expiry.
+ */
 const PROGRAM = `
   import { openKv } from "@deno/kv";
   const kv = await openKv("node.sqlite3");

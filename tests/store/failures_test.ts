@@ -1,4 +1,7 @@
-/** Real processes with failures: hints on the disks of fallbacks, a requested exchange, and flags. */
+/**
+ * Tests real processes with failures: hints on the disks of stand-ins, anti-entropy on request, and
+ * flags.
+ */
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import { ClusterView, contentsOf } from "../../cluster/client/cluster_view.ts";
@@ -39,7 +42,7 @@ Deno.test("with two of three primaries killed, puts at W=2 leave hints, delivere
     for (const { holder, for: target } of written.json.hints) {
       assert.ok(written.json.acks.includes(holder) && dead.includes(target), written.text);
     }
-    // Only one primary is up, so two cannot acknowledge.
+    // Only one owner is up, so a strict put cannot get two acknowledgements.
     const strict = await put(url(keeper), "cart", "beer", { query: "sloppy=false" });
     assertProblem(strict, 503, /replica|quorum/i);
     assert.deepEqual([strict.json.needed, strict.json.got], [2, 1], strict.text);
@@ -50,7 +53,8 @@ Deno.test("with two of three primaries killed, puts at W=2 leave hints, delivere
     const fallbacks = cluster.nodes.filter(({ id }) => id !== keeper && !dead.includes(id));
     const hintTargets = async (): Promise<string[]> => {
       const held = await Promise.all(fallbacks.map(({ id }) => view.keys(id)));
-      // Which fallback stands in for which node depends on whose refusal comes first, put by put.
+      // The hints of all stand-ins are pooled, because which stand-in replaces which owner depends
+      // on the order of refusals in each put.
       const targets = held.flatMap(({ hints }) => hints)
         .flatMap((hint) => hint.key === "cart" ? hint.for : []);
       return [...new Set(targets)].toSorted();
@@ -119,7 +123,8 @@ Deno.test("--latency reaches the nodes, and faults need --allow-faults", async (
   const [config, latency] = [{ n: 2, r: 2, w: 1, timeoutMs: 60_000 }, "W=25000;A=0;R=0;S=0"];
   await withCluster({ nodes: 2, config, latency }, async (cluster) => {
     const { url } = cluster.node("n1");
-    // The write's leg is longer than any call waits here, and the legs of the read are not.
+    // The delay of writes between nodes is longer than any call waits here, while reads are not
+    // delayed.
     assert.equal((await put(url, "k", "v")).status, 200);
     assertProblem(await put(url, "k", "v", { query: "w=2&timeoutMs=300" }), 503, /replica|quorum/i);
     assert.equal((await get(url, "other")).status, 404);

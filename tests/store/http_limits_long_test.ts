@@ -1,4 +1,7 @@
-/** The limits on sizes in docs/http-api.md hold over both protocols, with and without TLS. This needs curl. */
+/**
+ * Tests that the size limits in docs/http-api.md hold over HTTP/1.1 and HTTP/2, with and without
+ * TLS. This needs curl.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:http2";
@@ -7,10 +10,13 @@ import { CERT, KEY } from "../../nodes/rpc/testing/certificates.ts";
 import { runProgram } from "../support/programs.ts";
 
 const PAGE = Deno.readTextFileSync(new URL("../../docs/http-api.md", import.meta.url));
-/** Room for the URL and the other headers. */
+/** The bytes to leave for the URL and the other headers. */
 const OTHER_BYTES = 1_024;
 
-/** The first number of a row's limit, and the first word of what happens beyond it. */
+/**
+ * Parses a row of the manual's table of limits. Returns the limit's first number, and the first
+ * word of what happens beyond it.
+ */
 function row(what: string): { limit: number; beyond: string } {
   const found = new RegExp(`^\\| ${what} +\\| ([\\d,]+) ?(KiB|MiB)?[^|]*\\| (\\w+)`, "m").exec(
     PAGE,
@@ -44,7 +50,8 @@ async function checkSizes(cwd: string, url: string, version: "1.1" | "2"): Promi
     `URL and headers, HTTP/${version}`,
   ].map(row);
   assert.equal((await put("%20".repeat(key.limit), value.limit)).status, "200");
-  // A refused key or header goes without a body: curl may drop an answer that overtakes the body.
+  // Requests with an oversized key or header have no body, because curl may drop a response that
+  // arrives while it is still sending.
   assert.equal((await put("%20".repeat(key.limit + 1), 0)).status, key.beyond);
   assert.equal((await put("k", value.limit + 1)).status, value.beyond);
   assert.equal((await withHeader("X-Filler", headers.limit - OTHER_BYTES)).status, "200");

@@ -1,4 +1,4 @@
-/** Listings of real processes, compared with the program's own record. */
+/** Tests the listing of keys on real processes, against the test's own record of what it wrote. */
 import assert from "node:assert/strict";
 import { DynamoClient } from "../../lib/client/client.ts";
 import { withCluster } from "../support/live_cluster.ts";

@@ -1,4 +1,7 @@
-/** Batches with node processes that are restarted or killed. `ROUNDS=30` makes a soak of it. */
+/**
+ * Tests batched calls while node processes are restarted or killed. `ROUNDS=30` turns this into a
+ * soak test.
+ */
 import assert from "node:assert/strict";
 import { forEachConcurrently } from "../../cluster/client/convergence.ts";
 import { DynamoClient } from "../../nodes/client/mod.ts";
@@ -9,7 +12,10 @@ const ROUNDS = Number(Deno.env.get("ROUNDS") ?? 1);
 const CALLERS = Number(Deno.env.get("CALLERS") ?? 48);
 const COPIES = { ok: [1], failed: [0], indeterminate: [0, 1] };
 
-/** Puts new keys while each node in turn is ended and started. Returns the results, which it has checked. */
+/**
+ * Puts new keys while each node in turn is ended and restarted. Checks the puts' results, and
+ * returns them.
+ */
 async function putsWhile(cluster, end) {
   const nodes = cluster.nodes.map(({ url }) => url);
   const client = new DynamoClient({ nodes, multiplex: true, timeoutMs: 30_000 });

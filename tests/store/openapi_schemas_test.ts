@@ -1,6 +1,6 @@
 /**
- * Every schema in the descriptions of both APIs is JSON Schema 2020-12, as OpenAPI 3.1 demands, and the
- * descriptions avoid what client generators get wrong.
+ * Tests that every schema in the descriptions of both APIs is JSON Schema 2020-12, as OpenAPI 3.1
+ * requires, and that the descriptions avoid what client generators get wrong.
  */
 import { deepEqual, ok } from "node:assert/strict";
 import { Ajv2020 } from "ajv/dist/2020.js";
@@ -8,7 +8,7 @@ import { prefers } from "../../lib/node_api/http/accept.ts";
 import { withNode } from "../../nodes/rest/rest_under_test.ts";
 import { dashboardFixture } from "../dashboard/dashboard_fixture.ts";
 
-/** The schemas of an OpenAPI document, each with its path. */
+/** Returns the schemas in an OpenAPI document, each with its path. */
 function schemasIn(value: unknown, path = ""): [path: string, schema: object][] {
   if (typeof value !== "object" || value === null) return [];
   return Object.entries(value).flatMap(([name, inner]): [string, object][] =>
@@ -46,7 +46,8 @@ interface Document {
 function requireFitForGenerators(document: Document, keyPath: string): void {
   const { get, put } = document.paths[keyPath] ?? {};
   const typesOf = (body?: Body) => Object.keys(body?.content ?? {});
-  // openapi-python-client skips the wildcard, and both generators take the first type.
+  // The concrete type must come first: openapi-python-client skips the wildcard, and both it and
+  // OpenAPI Generator take the first type.
   for (const body of [put?.requestBody, get?.responses[200]]) {
     deepEqual(typesOf(body).slice(0, 2), ["application/octet-stream", "*/*"]);
   }

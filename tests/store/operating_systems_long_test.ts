@@ -1,4 +1,7 @@
-/** The code for Windows and macOS, run on this system; and paths with characters that mean something. */
+/**
+ * Tests the code paths for Windows and macOS on the current system, and file paths that contain
+ * special characters.
+ */
 import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
@@ -25,7 +28,10 @@ const PROJECT = fileURLToPath(new URL("../..", import.meta.url));
 const ONE_NODE = { nodes: 1, config: { n: 1, r: 1, w: 1 } };
 const ODD_NAME = `-a, b,,'c' "d" %41 #e=f?g $h é日`;
 
-/** Runs Deno as on Windows. `work` gets the process, and a function that waits for its output. */
+/**
+ * Runs Deno in an imitation of Windows. `work` gets the process, and a function that waits for its
+ * output.
+ */
 async function onWindows(
   args: readonly string[],
   work: (
@@ -161,7 +167,7 @@ for (
           );
         });
         assert.equal(await text(response), body);
-        // A long directory for temporary files leaves no room for a socket.
+        // If the temporary directory's path is too long for a Unix socket, no socket is created.
         const expected = socketPathIn(directory) === null ? 0 : sockets;
         assert.equal([...Deno.readDirSync(directory)].length, expected);
       } finally {

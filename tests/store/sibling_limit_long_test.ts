@@ -1,4 +1,7 @@
-/** A key that is as full as it may be, on real processes: everything that moves records still works. */
+/**
+ * Tests a key at its limit of siblings, on real processes: everything that moves records must still
+ * work.
+ */
 import assert from "node:assert/strict";
 import { CounterWriter, DynamoClient, resolveSet, SetWriter } from "../../lib/client/mod.ts";
 import { untilConverged } from "../../cluster/client/convergence.ts";
@@ -16,7 +19,8 @@ function valueOf(number: number): Uint8Array<ArrayBuffer> {
 }
 
 Deno.test("a key with 8 MiB of siblings is read, hinted, repaired, transferred and reconciled", async () => {
-  // Long, because other tests may use the processor as well: this is about limits, not speed.
+  // The timeouts are long, because other tests may compete for the CPU, and this test is about
+  // limits, not speed.
   const config = { timeoutMs: 30_000, patienceMs: 2_000, antiEntropyIntervalMs: 1_000 };
   await withCluster({ nodes: 4, config, seed: "full" }, async (cluster) => {
     const view = new ClusterView(cluster);
@@ -37,7 +41,7 @@ Deno.test("a key with 8 MiB of siblings is read, hinted, repaired, transferred a
     const down = (await view.primaries(KEY))[2] as string;
     await cluster.kill(down);
     for (let i = 0; i < SIBLINGS; i++) {
-      // Both live primaries must have each sibling, since either may coordinate the next put.
+      // Both running owners must have each sibling, since either may coordinate the next put.
       const put = await client.put(KEY, valueOf(i), { pw: 2 });
       assert.equal(put.outcome, "ok", JSON.stringify(put));
     }

@@ -1,4 +1,7 @@
-/** A CA of the system's store, on each kind of connection that a command opens. */
+/**
+ * Tests how each kind of connection that a command opens treats a CA from the system's certificate
+ * store.
+ */
 import { deepEqual } from "node:assert/strict";
 import { delimiter, join } from "node:path";
 import { makeCertificate } from "../../nodes/rpc/testing/make_certificate.ts";
@@ -19,7 +22,10 @@ const IN_FILE = { SSL_CERT_FILE: "company" };
 const IN_FOLDER = { SSL_CERT_DIR: `missing${delimiter}folder` };
 const BROKEN_STORE = { SSL_CERT_FILE: "missing", DENO_CERT: "folder/0123abcd.0" };
 
-/** Whether the command, followed by a URL, sends a request to a server of the company. */
+/**
+ * Runs the command `line` with the URL of a TLS server whose certificate is from the company's CA.
+ * Returns true if a request reaches that server.
+ */
 async function reaches(cwd: string, line: string, variables: Record<string, string>) {
   Deno.mkdirSync(join(cwd, "folder"));
   for (const [name, text] of Object.entries(FILES)) Deno.writeTextFileSync(join(cwd, name), text);

@@ -6,7 +6,8 @@ import { WITHOUT_BROWSER } from "../../tools/test_plan.ts";
 const executablePath = await findChromium();
 
 const DISABLED_FEATURES: readonly string[] = [
-  // A full Chromium draws parts of each window as pages, which takes a second of CPU time.
+  // These features make a full Chromium draw parts of each window as web pages, which takes a
+  // second of CPU time.
   "InitialWebUI",
   "PreloadTopChromeWebUI",
   "SpareRendererForSitePerProcess",
@@ -14,7 +15,8 @@ const DISABLED_FEATURES: readonly string[] = [
   "WebUIOmniboxFullPopup",
   "WebUIOmniboxPopup",
   "WebUIReloadButton",
-  // This list replaces Playwright's. Of that one, these cause traffic or disturb automation.
+  // This list replaces Playwright's own, so it repeats those of Playwright's entries that cause
+  // traffic or disturb automation.
   "AimEnabled",
   "AvoidCorsURLLoaderRestartOnRedirect",
   "AvoidUnnecessaryBeforeUnloadCheckSync",
@@ -41,17 +43,20 @@ const FLAGS: readonly string[] = [
   `--disable-features=${DISABLED_FEATURES}`,
 ];
 
-/** A test that is left out, and counted as such, on a machine without Chromium. */
+/**
+ * Declares a test that needs a browser. On a machine without Chromium it is skipped, and counted as
+ * skipped.
+ */
 export function browserTest(name: string, fn: (t: Deno.TestContext) => Promise<void>): void {
   const ignore = executablePath === null;
   Deno.test({ name: ignore ? `${name} ${WITHOUT_BROWSER}` : name, ignore, fn });
 }
 
-/** Throws with instructions if there is no Chromium. */
+/** Launches Chromium. Throws with installation instructions if there is none. */
 export async function launchBrowser(): Promise<Browser> {
   if (executablePath === null) {
     throw new Error("Cannot find Chromium: set CHROMIUM_PATH, or add Chromium to PATH");
   }
-  // Playwright would close the browser at SIGTERM, and let the tests go on.
+  // By default, Playwright would close the browser at SIGTERM and let the tests continue.
   return await chromium.launch({ executablePath, args: [...FLAGS], handleSIGTERM: false });
 }

@@ -1,4 +1,7 @@
-/** What tests get as `fast-check` (see deno.json): the library, with the suite's seed. */
+/**
+ * The module that tests get when they import `fast-check` (see deno.json): the library, configured
+ * with the suite's seed.
+ */
 import fc from "fast-check-unseeded";
 import { TEST_SEED } from "./seed.ts";
 

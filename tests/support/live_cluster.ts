@@ -36,13 +36,16 @@ export async function withDirectory(work: (path: string) => Promise<void>): Prom
   }
 }
 
-/** Whether a process with this id is running. A zombie does not count. */
+/** True if a process with this id is running. A zombie does not count. */
 export async function isAlive(pid: number): Promise<boolean> {
   const state = await processState(pid);
   return state !== "" && state !== "Z";
 }
 
-/** The state letter of ps(1): R, S, T (stopped), Z (zombie), …; empty if there is no such process. */
+/**
+ * Returns the process's state letter from ps(1), such as R, S, T (stopped) or Z (zombie), or "" if
+ * there is no such process.
+ */
 export async function processState(pid: number): Promise<string> {
   if (Deno.build.os !== "linux") {
     const { stdout } = await new Deno.Command("ps", { args: ["-o", "stat=", "-p", `${pid}`] })
@@ -51,14 +54,16 @@ export async function processState(pid: number): Promise<string> {
   }
   try {
     const stat = await Deno.readTextFile(`/proc/${pid}/stat`);
-    // The command's name, in parentheses, can contain any character.
+    // Search for the last ")", because the command's name in parentheses can contain any character.
     return stat.slice(stat.lastIndexOf(")") + 2).slice(0, 1);
   } catch {
     return "";
   }
 }
 
-/** The HTTP status of a probe. The body is discarded, so that no resource stays open. */
+/**
+ * Returns the HTTP status of a GET request. The body is discarded, so that no resource stays open.
+ */
 export async function statusOf(url: string): Promise<number> {
   const response = await fetch(url);
   await response.body?.cancel();

@@ -1,6 +1,7 @@
 /**
- * What takes long to make, and several batches of tests only read: the package, and the releases.
- * The runner gives all its batches one folder for that. Without it, a process has a folder of its own.
+ * Caches fixtures that are slow to build and that tests only read, such as the package and the
+ * releases. The test runner gives all its batches one shared folder for them. Without the runner,
+ * each process has its own folder.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -20,8 +21,9 @@ function temporaryFolder(): string {
 }
 
 /**
- * The folder of this name, which `make` has filled. The first caller runs `make` on an empty folder,
- * and the others wait for it. If `make` fails, the next caller tries again, and so gets the error too.
+ * Returns the folder `name`, filled by `make`. The first caller runs `make` on an empty folder, and
+ * other callers wait for it. If `make` fails, the next caller tries again, and so sees the error
+ * too.
  */
 export async function madeOnce(
   name: string,

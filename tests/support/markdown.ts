@@ -4,16 +4,18 @@ import { join, posix, relative } from "node:path";
 import { filesBelow, PROJECT } from "./sources.ts";
 
 export interface Page {
-  /** Relative to the project's root, with slashes. */
+  /** The file's path from the project's root, with forward slashes. */
   readonly path: string;
   readonly blocks: readonly Block[];
-  /** The text outside of the blocks. */
+  /** The page's text outside its code blocks. */
   readonly prose: string;
 }
 
 interface Block {
   readonly language: string;
-  /** The words after the language, such as `no-run` or `file=merge.ts`. */
+  /**
+   * The words after the language in the block's opening fence, such as `no-run` or `file=merge.ts`.
+   */
   readonly marks: readonly string[];
   readonly code: string;
 }
@@ -38,19 +40,19 @@ export function pageOf(path: string, text: string): Page {
   return { path, blocks, prose: text.replaceAll(FENCED, "") };
 }
 
-/** Whether the tests run the block's commands. */
+/** True if the tests run the block's commands. */
 export function isRun({ language, marks }: Block): boolean {
   return language === "sh" && !marks.includes("no-run");
 }
 
-/** The targets of links and pictures, inline or by reference. */
+/** Returns the targets of the page's links and pictures, whether inline or by reference. */
 export function linksOf({ prose }: Page): string[] {
   const links = /\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]: +(\S+)|\b(?:src|href)="([^"]+)"/gm;
   return [...prose.replaceAll(/`[^`]*`/g, "").matchAll(links)]
     .map(([, inline, defined, inTag]) => inline ?? defined ?? inTag ?? "");
 }
 
-/** The anchors that GitHub gives to the headings. */
+/** Returns the anchors that GitHub generates for the page's headings. */
 export function anchorsOf({ prose }: Page): string[] {
   const counts = new Map<string, number>();
   return [...prose.matchAll(/^#+ +(.*)$/gm)].map(([, heading = ""]) => {
@@ -62,7 +64,7 @@ export function anchorsOf({ prose }: Page): string[] {
   });
 }
 
-/** Links to other sites are not followed. */
+/** Returns the links that lead nowhere. Links to other sites are not checked. */
 export function brokenLinks(all: readonly Page[], root = PROJECT): string[] {
   const leadsSomewhere = (from: Page, link: string) => {
     const [file = "", anchor] = decodeURI(link).split("#");

@@ -1,7 +1,8 @@
 /**
- * Checks that the faults which "Why?" names are enough. It reads them from the words of the explanation,
- * runs the scenario from its start with only those, and looks at the clients' history. It shares neither
- * the search nor the matching of requests with the code that explains.
+ * Checks that the faults named by a "Why?" explanation are enough to cause the event. It parses
+ * them from the explanation's text, runs the scenario again with only those faults, and examines
+ * the clients' history. It shares neither the search nor the matching of requests with the code
+ * that explains.
  */
 import assert from "node:assert/strict";
 import { reroutingOf } from "../../islands/time_machine/shoppers_nodes.ts";
@@ -13,7 +14,7 @@ import { Timeline } from "../../lib/simulation/time_machine/timeline.ts";
 import type { Explanation } from "../../lib/simulation/time_machine/why.ts";
 import type { Operation } from "../../lib/simulation/workload/history.ts";
 
-/** The faults that the evidence lists, in the scenario's order. */
+/** Returns the faults that the explanation lists as causes, in the scenario's order. */
 export function namedFaults({ faults }: Scenario, { sentences }: Explanation): Fault[] {
   const lines = sentences.filter(({ text }) => /^(A|A possible|One of the) causes?: /.test(text));
   const named = faults.filter((fault) =>
@@ -26,7 +27,10 @@ export function namedFaults({ faults }: Scenario, { sentences }: Explanation): F
   return named;
 }
 
-/** Returns whether the explanation claims its cause. If it does, a run must bear that out. */
+/**
+ * Returns true if the explanation states its cause as certain. In that case it asserts that a run
+ * with only the named faults reproduces the event.
+ */
 export function checkNamedFaults(run: Timeline, mark: Mark, explanation: Explanation): boolean {
   const { cause } = explanation;
   assert.equal(cause.includes(", possibly because"), / Replays .*not confirm/.test(cause));
@@ -46,7 +50,7 @@ export function checkNamedFaults(run: Timeline, mark: Mark, explanation: Explana
 function happensIn(other: Timeline, mark: Mark, before: Operation[], run: Timeline): boolean {
   const [first, second] = before.map((operation) => sameIn(other, run, operation));
   if (first === undefined) return false;
-  /** These writes and all that they supersede. */
+  /** Returns the given writes, and all writes that they supersede. */
   const pastOf = (writes: readonly number[]) => {
     const past = new Set(writes);
     for (const id of past) other.history.get(id).parents.forEach((parent) => past.add(parent));
@@ -68,7 +72,11 @@ function happensIn(other: Timeline, mark: Mark, before: Operation[], run: Timeli
   }
 }
 
-/** Both runs have the same script. The put of an update begins when its get ends. */
+/**
+ * Returns the operation in the run `other` that corresponds to `operation` in `run`. Both runs have
+ * the same script, but an update's put begins when its get ends, so that put is matched through its
+ * get.
+ */
 function sameIn(other: Timeline, run: Timeline, operation: Operation): Operation | undefined {
   const { client, key, act, kind } = operation;
   const own = ({ operations }: Timeline, wanted: string) =>

@@ -11,11 +11,11 @@ import { fileURLToPath } from "node:url";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
 
 const PROJECT = fileURLToPath(new URL("../..", import.meta.url));
-/** What lies at the top of a checkout and not in a fresh clone. */
+/** The top-level entries of a checkout that a fresh clone does not have. */
 const NOT_CLONED = new Set([".git", "node_modules", "data", "dist", "out", "tmp"]);
-/** A registry that takes longer counts as unreachable. */
+/** A registry that takes longer than this to answer counts as unreachable. */
 const REGISTRY_MS = 10_000;
-/** No server listens at this address. */
+/** An address at which no server listens. */
 const NOWHERE = "http://127.0.0.1:1/";
 
 export interface NewMachine extends AsyncDisposable {
@@ -26,13 +26,13 @@ export interface NewMachine extends AsyncDisposable {
   readonly scratch: string;
   /** Makes the registry unreachable from now on. */
   goOffline(): Promise<void>;
-  /** Runs a task with the command from the README; offline it adds npx's flag `--offline`. */
+  /** Runs a task with the command from the README. When offline, it adds npx's flag `--offline`. */
   task(args: readonly string[]): Task;
 }
 
 /** A process group of npx, Deno's task runner and the task itself. */
 export interface Task {
-  /** The process that was started, which leads the group. */
+  /** The id of the process that was started, which leads the process group. */
   readonly pid: number;
   /** The standard output so far. */
   readonly stdout: () => string;
@@ -46,7 +46,10 @@ export interface Task {
   end(): Promise<void>;
 }
 
-/** Null if the registry cannot be reached, so that nothing can be fetched. */
+/**
+ * Creates a simulated new machine. Returns null if the registry is unreachable, because nothing
+ * could be fetched.
+ */
 export async function newMachine(): Promise<NewMachine | null> {
   const registry = await registryAddress();
   if (!await answers(registry)) return null;
@@ -85,7 +88,7 @@ export async function newMachine(): Promise<NewMachine | null> {
   };
 }
 
-/** This machine with its existing caches, and without network. */
+/** Returns a machine that uses this machine's existing caches, and has no network. */
 export async function thisMachineOffline(): Promise<NewMachine> {
   const root = await Deno.makeTempDir({ prefix: "dynamo-offline-" });
   const project = join(root, "project");
@@ -122,7 +125,8 @@ function startProxy(registry: string): Deno.HttpServer<Deno.NetAddr> {
   return Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
     async (request) => {
-      // The unchanged path: a scoped name is one segment with an encoded slash.
+      // The path is forwarded undecoded, because a scoped package name is one segment with an
+      // encoded slash.
       const here = `${new URL(request.url).origin}/`;
       const path = request.url.slice(here.length);
       const accept = request.headers.get("accept") ?? "*/*";
@@ -138,7 +142,7 @@ function startProxy(registry: string): Deno.HttpServer<Deno.NetAddr> {
   );
 }
 
-/** Copies what a fresh clone would have, with the changes that are not committed. */
+/** Copies the files that a fresh clone would have, including uncommitted changes. */
 export async function copyCheckout(
   from: string,
   to: string,
@@ -162,7 +166,7 @@ export function runTask(
     stdin: "null",
     stdout: "piped",
     stderr: "piped",
-    // A new process group, because npx does not forward signals.
+    // The program gets its own process group, because npx does not forward signals.
     detached: true,
   }).spawn();
   const output = follow(child.stdout);
@@ -216,7 +220,7 @@ function follow(stream: ReadableStream<Uint8Array>) {
   return {
     text: () => text,
     closed,
-    /** Waits for more text; false at the end of the stream. */
+    /** Waits for more text. Resolves to false at the end of the stream. */
     more: async () => {
       if (isOpen) await next.promise;
       return isOpen;

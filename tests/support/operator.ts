@@ -9,7 +9,9 @@ export function operatorOf(cluster: Pick<RunningCluster, "node" | "secretFile">)
     const env = { DYNAMO_SECRET_FILE: cluster.secretFile };
     return runOwn("cli/admin.ts", [...args, ...url], { env });
   };
-  /** The last line of JSON, after a check of the exit code. */
+  /**
+   * Runs `admin` with `--json`, checks its exit code, and returns its last line of output, parsed.
+   */
   const json = async (exitCode: number, ...args: string[]) => {
     const { code, out, err } = await run(...args, "--json");
     assert.equal(code, exitCode, `${args.join(" ")}: ${out}${err}`);

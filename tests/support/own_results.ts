@@ -1,10 +1,13 @@
-/** Runs an own experiment on this thread. */
+/** Runs a user-defined experiment (a question) on the current thread. */
 import { environmentOf } from "../../cluster/experiments/environment.ts";
 import { preparePlan } from "../../lib/experiments/prepare.ts";
 import { resultOf } from "../../lib/experiments/report/result.ts";
 import { pointsOf, runPoint } from "../../lib/experiments/runner.ts";
 
-/** `lags` are added to the points as if real processes had had them. */
+/**
+ * Runs the question in `file`. `lags` are added to its points as if they had been measured on real
+ * processes.
+ */
 export async function ask(file: object, seed = "1", lags: readonly object[] = []) {
   const definition = JSON.stringify({ question: "Why?", ...file });
   const plan = { experiment: "own", definition, engine: "simulated", seed, given: {} } as const;

@@ -5,11 +5,11 @@ import type { StartPoints } from "../../server/runs/active_run.ts";
 
 export interface PointsOnThread {
   readonly start: StartPoints;
-  /** While it is a number, a run waits after so many new points until it is stopped. */
+  /** If not null, a run pauses after this many new points, until it is stopped. */
   pauseAfter: number | null;
-  /** Resolves while a run waits. */
+  /** Resolves once a run has paused because of `pauseAfter`. */
   paused(): Promise<void>;
-  /** The points that each start was told are done. */
+  /** For each start of a run, the points that it was told were already done. */
   readonly orders: (readonly number[])[];
 }
 

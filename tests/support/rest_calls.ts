@@ -1,4 +1,4 @@
-/** Calls of a node's REST interface; each answer has its complete body. */
+/** Helpers that call a node's REST API, and read each response's whole body. */
 import assert from "node:assert/strict";
 
 /** A node in a key's preference list. */
@@ -8,7 +8,7 @@ export interface Placed {
   readonly primary: boolean;
 }
 
-/** The fields of all kinds of answers. Each answer has some of them. */
+/** The fields of all kinds of response bodies. Each response has only some of them. */
 export interface Body {
   readonly key: string;
   readonly context: string;
@@ -36,7 +36,7 @@ interface Answer {
   readonly headers: Headers;
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly text: string;
-  /** The body as JSON; throws if it is not JSON. */
+  /** The body, parsed as JSON. Reading this throws if the body is not JSON. */
   readonly json: Body;
 }
 
@@ -86,7 +86,7 @@ export async function call(url: string, init?: RequestInit): Promise<Answer> {
   return await answerOf(await fetch(url, init));
 }
 
-/** The context in an answer's header. */
+/** Returns the context in a response's X-Dynamo-Context header, and asserts that there is one. */
 export function contextOf(answer: Answer): string {
   const context = answer.headers.get("x-dynamo-context");
   assert.ok(context !== null && context !== "", "the answer must have X-Dynamo-Context");

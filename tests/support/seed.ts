@@ -1,6 +1,6 @@
 /**
- * The one seed of the suite: `TEST_SEED`, or 1. Loading this module also gives it to every ring that
- * this process or its children found without a seed of their own.
+ * The single seed of the test suite: `TEST_SEED`, or 1. Loading this module also makes it the
+ * default seed of every ring that this process or its children create.
  */
 import { RING_SEED_VARIABLE } from "../../nodes/system/ring_seed.ts";
 

@@ -6,10 +6,10 @@ export const PROJECT = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 const SKIPPED = new Set([".git", "node_modules", "data", "dist", "out", "tmp"]);
 
 export interface Source {
-  /** Relative to the project's root, with slashes. */
+  /** The file's path from the project's root, with forward slashes. */
   readonly path: string;
   readonly text: string;
-  /** The text without comments, so that comments can mention what a rule bans. */
+  /** The file's text without comments, so that comments may mention what a rule bans. */
   readonly code: string;
   readonly isTest: boolean;
 }
@@ -19,7 +19,7 @@ interface Import {
   readonly from: string;
   /** The path of the imported file, relative to the project's root. */
   readonly target: string;
-  /** The names that are imported; null for all of them. */
+  /** The imported names, or null if the whole module is imported. */
   readonly names: readonly string[] | null;
 }
 
@@ -53,7 +53,10 @@ export function sourceOf(path: string, text: string): Source {
   return { path, text, code: withoutComments(text), isTest };
 }
 
-/** Sufficient for this project: apart from URLs, no string contains the start of a comment. */
+/**
+ * Strips comments by pattern. That is enough for this project, where no string except a URL
+ * contains the start of a comment.
+ */
 function withoutComments(text: string): string {
   return text
     .replace(/\/\*[\s\S]*?\*\//g, (comment) => "\n".repeat(comment.split("\n").length - 1))
@@ -66,7 +69,7 @@ const BARE_IMPORT = /^import\s+"(\.[^"]+)"/gm;
 const LATE_IMPORT = /\bimport\("(\.[^"]+)"\)/g;
 const FILE_URL = /\bnew URL\(\s*"(\.[^"]*)",\s*import\.meta\.url/g;
 
-/** The imports of other project files, including type imports. */
+/** Returns the file's imports of other project files, including type imports. */
 export function importsOf({ path, code }: Source): Import[] {
   const targetOf = (specifier: string) => normalize(join(dirname(path), specifier));
   const fixed = [...code.matchAll(STATIC_IMPORT)].map(([, clause = "", specifier = ""]) => ({
@@ -87,7 +90,7 @@ export function importsOf({ path, code }: Source): Import[] {
   return [...fixed, ...late, ...bare];
 }
 
-/** The imported names of `a, { b, type c as d }`; null for `*`. */
+/** Returns the imported names in a clause such as `a, { b, type c as d }`, or null for `*`. */
 function namesIn(clause: string): string[] | null {
   if (clause.includes("*")) return null;
   const braces = /\{([^}]*)\}/.exec(clause)?.[1] ?? "";
@@ -96,7 +99,10 @@ function namesIn(clause: string): string[] | null {
   return /^\w/.test(clause) ? ["default", ...named] : named;
 }
 
-/** The paths in `new URL("…", import.meta.url)`, relative to the project's root. */
+/**
+ * Returns the paths in the file's `new URL("…", import.meta.url)` expressions, relative to the
+ * project's root.
+ */
 export function fileUrlsOf({ path, code }: Source): string[] {
   return [...code.matchAll(FILE_URL)]
     .map(([, specifier = ""]) => normalize(join(dirname(path), specifier)));
@@ -110,7 +116,7 @@ export function exportsOf({ code }: Source): string[] {
     .map(([, isDefault, name = ""]) => isDefault === undefined ? name : "default");
 }
 
-/** The groups of files that import each other in a circle, each group sorted. */
+/** Returns the groups of files that import each other in a cycle, each group sorted. */
 export function circlesIn(imports: readonly Import[]): string[][] {
   const targets = new Map<string, string[]>();
   for (const { from, target } of imports) {

@@ -4,7 +4,10 @@ interface StoppedClock extends Disposable {
   nowMs: number;
 }
 
-/** Takes the place of this isolate's clock until it is disposed of. Timers stay real. */
+/**
+ * Replaces this isolate's `performance.now` with a stopped clock, until it is disposed of. Timers
+ * stay real.
+ */
 export function stoppedClock(): StoppedClock {
   const { now } = performance;
   const clock = { nowMs: 0, [Symbol.dispose]: () => void (performance.now = now) };

@@ -1,10 +1,15 @@
-/** Waiting for a condition. */
+/** Helpers that wait for a condition. */
 import assert from "node:assert/strict";
 
-/** A look costs the nodes CPU time, so the pause is a share of the time waited so far. */
+/**
+ * The pause between two polls, as a share of the time waited so far. It grows because each poll
+ * costs the nodes CPU time.
+ */
 const PAUSE_SHARE = 0.1;
 const PAUSE_MS_MAX = 250;
-/** The deadline only catches a hang. */
+/**
+ * How long a test waits for a condition. It is generous, because it is only meant to catch a hang.
+ */
 export const PATIENCE_MS = 120_000;
 
 /** Waits until the condition holds; fails with `what` if it does not. */
@@ -18,7 +23,10 @@ export async function until(what: string, holds: () => unknown): Promise<void> {
   }
 }
 
-/** Blocks this thread, like a process that is stopped: for so long, and until the condition holds. */
+/**
+ * Blocks this thread, as if the process were stopped, for at least `ms` and until the condition
+ * holds.
+ */
 export function pause(ms: number, holds: () => boolean = () => true): void {
   const begunAtMs = performance.now();
   while (performance.now() < begunAtMs + ms || !holds()) {

@@ -1,8 +1,11 @@
-/** Delay lines that take no real time. */
+/** Makes each `DelayLine` deliver its messages without taking real time. */
 import { stoppedClock } from "./stopped_clock.ts";
 import { DelayLine } from "../../nodes/faults/delay_line.ts";
 
-/** Until it is disposed of, the clock jumps to whatever a line holds next, and otherwise stands still. */
+/**
+ * Stops the clock, and makes it jump to the time of the next message that a delay line holds. This
+ * lasts until the result is disposed of.
+ */
 export function virtualDelays(): Disposable {
   const stack = new DisposableStack();
   const clock = stack.use(stoppedClock());

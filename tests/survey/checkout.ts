@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 
 export interface Server extends AsyncDisposable {
-  /** The match in its output that showed that it serves. */
+  /** The text in the server's output that showed it was ready. */
   readonly announced: string;
   readonly signal: (signal: Deno.Signal) => void;
 }
@@ -15,7 +15,7 @@ export class Checkout {
     private readonly variables: Readonly<Record<string, string>> = {},
   ) {}
 
-  /** The same checkout, whose programs also get these environment variables. */
+  /** Returns a copy of this checkout whose programs also get these environment variables. */
   with(variables: Readonly<Record<string, string>>): Checkout {
     return new Checkout(this.project, this.scratch, { ...this.variables, ...variables });
   }
@@ -31,7 +31,10 @@ export class Checkout {
     return { code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
   }
 
-  /** The output of a program; throws if the program rejects its input or prints nothing. */
+  /**
+   * Runs a program and returns its output. Throws if the program rejects its input or prints
+   * nothing.
+   */
   async run(program: string, args: readonly string[]): Promise<string> {
     const { code, out, err } = await this.deno(["run", "-A", "-q", program, ...args]);
     if (code > 1 || out === "") throw new Error(`${program} ${args.join(" ")}: ${err}`);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Checkout } from "./checkout.ts";
 import type { Names } from "./names.ts";
 
-/** The users' programs, with their subcommands. */
+/** The programs that users run, with their subcommands. */
 const COMMANDS = [
   "main.ts",
   ..."bench choose cluster exercise experiment explore fuzz grade load node pbs simulate site soak"
@@ -11,7 +11,7 @@ const COMMANDS = [
   ...["list", "run", "merge"].map((name) => `cli/experiment.ts ${name}`),
 ];
 const WORD = "[A-Za-z][\\w-]*";
-/** The ways in which a help lists the values of a flag. */
+/** Matches the ways in which a help text lists the values of a flag. */
 const VALUES = new RegExp(
   `choices: ((?:"${WORD}",? ?)+)|(?:some of|one of|latencies:|samples:|system:|operation:) ((?:${WORD}, ?)+${WORD})`,
   "g",
@@ -48,8 +48,8 @@ export function addFlags(names: Names, command: string, help: string): void {
 }
 
 /**
- * Whether a flag or value that the survey did not find is offered all the same. A deprecated flag is
- * in no help, and a help may list values in other words.
+ * True if a flag or value that the survey did not find is offered anyway. A deprecated flag appears
+ * in no help text, and a help text may list values in other words.
  */
 export async function isOfferedOtherwise(checkout: Checkout, name: string): Promise<boolean> {
   const [kind, program = "", ...args] = name.split(" ");
@@ -59,7 +59,7 @@ export async function isOfferedOtherwise(checkout: Checkout, name: string): Prom
     return (await checkout.run(program, [...args, "--help"])).split(/[^\w-]+/).includes(last);
   }
   if (kind !== "flag") return false;
-  // The flag at the end makes the command stop before it starts anything.
+  // The unknown flag `--stop-here` makes the command fail before it starts anything.
   const { code, err } = await checkout.deno([
     "run",
     "-A",
@@ -74,7 +74,7 @@ export async function isOfferedOtherwise(checkout: Checkout, name: string): Prom
   return code === 2 && !refusals.some((refusal) => err.toLowerCase().includes(refusal));
 }
 
-/** The commands that end within a second or two. */
+/** Surveys the output of the commands that finish within a second or two. */
 export async function surveyOutputs(checkout: Checkout, names: Names): Promise<void> {
   const at = (name: string) => join(checkout.scratch, name);
   const json = (name: string, flags: string, ...more: string[]) =>
@@ -93,12 +93,15 @@ export async function surveyOutputs(checkout: Checkout, names: Names): Promise<v
     checkout.has("cli/choose.ts") && json("choose", "--p99 50"),
   ]);
   names.addFields("file scenario", JSON.parse(await Deno.readTextFile(at("scenario.json"))));
-  // Deeper in a trace are the messages between nodes, which belong to the protocol's version.
+  // Only a trace's top-level fields are surveyed. The deeper ones are messages between nodes, which
+  // belong to the protocol's version.
   await addLines(names, "file trace", at("trace.jsonl"), 1);
   await addDirectory(names, "experiment", at("run"));
 }
 
-/** The commands that start clusters of their own, or take long for other reasons. */
+/**
+ * Surveys the output of the commands that start their own clusters, or are slow for other reasons.
+ */
 export async function surveyLongOutputs(checkout: Checkout, names: Names): Promise<void> {
   const at = (name: string) => join(checkout.scratch, name);
   const json = (name: string, flags: string, ...more: string[]) =>

@@ -14,7 +14,7 @@ interface Cluster {
   readonly nodes: readonly { readonly status: unknown; readonly exit: unknown }[];
 }
 
-/** Starts a dashboard without a cluster. It announces its URL. */
+/** Starts a dashboard without a cluster. The result's `announced` is the dashboard's URL. */
 export function serveDashboard(checkout: Checkout, data: string): Promise<Server> {
   const keepsRuns = checkout.has("routes/api/runs");
   const flags = ["--port", "0", "--no-cluster", ...keepsRuns ? ["--data", data] : []];
@@ -60,7 +60,7 @@ export async function surveyDashboard(checkout: Checkout, names: Names): Promise
   await events.add(["nodes", "ring", "load"], 1);
 }
 
-/** Addresses that must answer although no list leads to them. */
+/** Paths that must work although no index page links to them. */
 const UNLINKED = ["/api/docs", "/simulate", "/learn/original-bug", "/learn/tombstones"];
 
 async function addPages(api: Caller, names: Names): Promise<void> {
@@ -79,7 +79,7 @@ async function addPages(api: Caller, names: Names): Promise<void> {
   }
 }
 
-/** Addresses that people share because their query fills in a form. */
+/** URLs that people share because their query fills in a form. */
 const FILLED = [
   ..."read-heavy write-heavy original-reads original-writes".split(" ")
     .map((preset) => `/?preset=${preset}`),
@@ -88,7 +88,10 @@ const FILLED = [
   "/experiments/sibling-explosion?seed=7&set.writes=12",
 ];
 
-/** Adds the values that each query gives to the form. Defaults are left out, as they may change. */
+/**
+ * Adds to the survey the form values that each query sets. Defaults are left out, as they may
+ * change.
+ */
 async function addForms(api: Caller, names: Names): Promise<void> {
   const valuesAt = async (address: string) => {
     const response = await fetch(`${api.url}${address}`);
@@ -103,7 +106,7 @@ async function addForms(api: Caller, names: Names): Promise<void> {
   }
 }
 
-/** What the forms of a page would send, each as `name=value`. */
+/** Returns the values that a page's forms would submit, each as `name=value`. */
 function formValues(html: string): string[] {
   const attribute = (tag: string, name: string) => new RegExp(` ${name}="(.*?)"`).exec(tag)?.[1];
   return (html.match(/<input [^>]*>|<select [^]*?<\/select>/g) ?? []).flatMap((field) => {

@@ -27,7 +27,7 @@ export async function surveyExports(checkout: Checkout, names: Names): Promise<v
   const entries: Record<string, string> = typeof exports === "string" ? { ".": exports } : exports;
   for (const [entry, path] of Object.entries({ ...entries, [CLIENT]: CLIENT })) {
     names.add(`export ${entry}`);
-    // That is the program of the dashboard, which has nothing to import.
+    // `main.ts` is the dashboard's program, and exports nothing.
     if (path === "./main.ts") continue;
     const { code, out, err } = await checkout.deno(["doc", "--json", "--private", path]);
     if (code !== 0) throw new Error(`Cannot list the exports of ${path}: ${err}`);
@@ -43,7 +43,7 @@ export async function surveyExports(checkout: Checkout, names: Names): Promise<v
   }
 }
 
-/** The members of a class, an interface or a union, with those that it inherits. */
+/** Returns the members of a class, an interface or a union, including inherited members. */
 function membersOf(name: string, symbols: readonly Documented[]): string[] {
   const declarations = symbols.find((symbol) => symbol.name === name)?.declarations ?? [];
   return declarations.flatMap(({ def }) => {

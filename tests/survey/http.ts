@@ -3,10 +3,10 @@ import { until } from "../support/until.ts";
 import type { Names } from "./names.ts";
 
 interface Call {
-  /** Sent as JSON, unless it is text. */
+  /** The request's body. A string is sent as it is, and anything else as JSON. */
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
-  /** What the names begin with, if not the method and the path. */
+  /** The prefix of the surveyed names. By default it is the request's method and path. */
   readonly as?: string;
 }
 
@@ -18,7 +18,10 @@ export class Caller {
     private readonly headers: Readonly<Record<string, string>> = {},
   ) {}
 
-  /** Sends a request such as `GET /status`, and adds the answer's status, headers and fields. */
+  /**
+   * Sends a request such as `GET /status`, and adds the response's status, headers and fields to
+   * the survey.
+   */
   async add<T>(request: string, call: Call = {}): Promise<T> {
     const response = await this.send(request, call);
     const source = `${this.server} ${call.as ?? request} ${response.status}`;
@@ -35,12 +38,12 @@ export class Caller {
     return answer;
   }
 
-  /** Gets a document without adding it. */
+  /** Gets a document without adding it to the survey. */
   get<T>(path: string): Promise<T> {
     return this.peek(`GET ${path}`, {});
   }
 
-  /** Sends any request without adding its answer. */
+  /** Sends any request without adding its response to the survey. */
   async peek<T>(request: string, call: Call): Promise<T> {
     const response = await this.send(request, call);
     if (!response.ok) throw new Error(`${request}: ${await response.text()}`);
@@ -79,7 +82,10 @@ class Events implements AsyncDisposable {
     this.reading = this.read();
   }
 
-  /** Waits for an event of each type, and adds its fields. Other events may or may not occur. */
+  /**
+   * Waits for an event of each of the types, and adds its fields to the survey. Other events are
+   * ignored, because they may or may not occur.
+   */
   async add(types: readonly string[], depth = Infinity): Promise<void> {
     for (const type of types) {
       const pattern = new RegExp(`^event: ${type}\ndata: (.*)\n`, "m");

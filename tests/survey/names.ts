@@ -4,13 +4,18 @@
  * use nothing but the public interface.
  */
 
-/** Keys that are data and not the names of fields: node ids, numbers and methods between nodes. */
+/**
+ * Matches object keys that are data rather than field names: node ids, numbers, and the methods of
+ * calls between nodes.
+ */
 const DATA_KEY = /^(n?\d+|[\d./]+|.*[.\s-].*)$/;
-/** Fields whose keys are all data. */
+/** Matches the fields whose keys are all data rather than field names. */
 const MAPS = / \.traffic$|^output \w+ \.faults$/;
-/** Fields whose keys are all names, although they are phrases. */
+/** Matches the fields whose keys are all field names, although they look like phrases. */
 const PHRASES = /\.sometimes$/;
-/** Fields that are filled or empty by chance, so that what they contain is left out. */
+/**
+ * Matches the fields that are filled or empty by chance. Their contents are left out of the survey.
+ */
 const BY_CHANCE = /^dashboard .*\.(last|moments)$/;
 
 export class Names {
@@ -62,7 +67,7 @@ export class Names {
         }
         this.addBody(`${source} request`, document, operation["requestBody"]);
         for (const [status, answer] of entriesOf(operation["responses"])) {
-          // All problems have one schema, which is listed once.
+          // All error responses share one schema, so it is listed under one name.
           const name = Number(status) < 400 ? `${source} ${status}` : `${server} openapi problem`;
           this.addBody(name, document, answer);
         }

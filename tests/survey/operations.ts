@@ -15,7 +15,8 @@ export async function surveyOperations(checkout: Checkout, names: Names): Promis
     addFlags(names, `${ADMIN} ${command}`, await checkout.run(ADMIN, [command, "--help"]));
   }
 
-  // Deno writes each variable that a program reads into this file.
+  // Returns the path of the file in which Deno logs each environment variable that the program
+  // reads.
   const auditOf = (program: string) => join(checkout.scratch, `${program}.audit`);
   const audited = (program: string) =>
     checkout.with({ DENO_AUDIT_PERMISSIONS: auditOf(program), DYNAMO_SECRET: SECRET });
@@ -43,7 +44,7 @@ async function addCommands(checkout: Checkout, names: Names, program: string): P
   return commands;
 }
 
-/** The commands that a cluster of one node can answer. */
+/** Surveys the `admin` commands that work on a cluster of one node. */
 async function addAdmin(checkout: Checkout, names: Names, url: string): Promise<void> {
   const headers = { authorization: `Bearer ${SECRET}` };
   await (await fetch(`${url}/kv/a`, { method: "PUT", body: "one" })).text();

@@ -1,6 +1,7 @@
 /**
- * The lists of released names, in `tests/fixtures/interface/RELEASE/PART.txt`. A list has what its
- * release offered and no other list has. `tools/record_release.ts` writes them.
+ * Reads and writes the lists of released names, in `tests/fixtures/interface/RELEASE/PART.txt`. A
+ * list has the names that its release offered and that no other list has. `tools/record_release.ts`
+ * records them.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -37,7 +38,7 @@ export async function survey(project: string, part: Part): Promise<Names> {
   return names;
 }
 
-/** The released names that this version does not offer, each with its release. */
+/** Returns the released names that this version does not offer, each with its release. */
 export async function missingNames(part: Part): Promise<string[]> {
   const offered = await survey(PROJECT, part);
   const checkout = new Checkout(PROJECT, "");
@@ -53,7 +54,10 @@ export async function missingNames(part: Part): Promise<string[]> {
   return missing;
 }
 
-/** A name is a line that is not indented, followed by one of the indented lines below it. */
+/**
+ * Reads a release's list of names. In the file, an unindented line is a prefix, and each indented
+ * line below it completes one name.
+ */
 export function readNames(release: string, part: Part): string[] {
   const path = join(FIXTURES, release, `${part}.txt`);
   if (!existsSync(path)) return [];
@@ -67,7 +71,8 @@ export function readNames(release: string, part: Part): string[] {
 
 export function writeNames(release: string, part: Part, names: readonly string[]): void {
   if (names.length === 0) return;
-  // A name is divided before the path of a field, or else before its last word.
+  // Each name is split into a prefix and a rest: before the path of a field, or else before its
+  // last word.
   const divided = names.map((name) => /^(.*?) ([.[].*|\S+)$/.exec(name) as RegExpExecArray);
   const text = [...Map.groupBy(divided, ([, heading]) => heading)]
     .map(([heading, group]) => `${heading}\n${group.map(([, , end]) => `  ${end}\n`).join("")}`);

@@ -3,7 +3,10 @@ import { PLANTED } from "./bugs.ts";
 import { WITHOUT_GUARDS } from "./guards.ts";
 import { search } from "./search.ts";
 
-/** Each run takes a second. The lists have the checkers of each seed; null is a run that hangs. */
+/**
+ * Runs a search in which each simulation takes one second. `withBug` and `without` list the failing
+ * checkers for each seed, with null for a run that hangs.
+ */
 function searched(withBug, without, budgetSeconds) {
   const simulate = ({ seed }, bug) => {
     const checkers = (bug === null ? without : withBug)[seed];

@@ -6,16 +6,22 @@ import { swarmRun, swarmScenario } from "../scenario/swarm.ts";
 import type { Mutant } from "./mutant.ts";
 import { mutantNamed, MUTANTS } from "./mutants.ts";
 
-/** The check that reports exceptions. It is part of the run, not one of the checkers. */
+/**
+ * The name under which a run reports exceptions. No checker has this name: the run itself reports
+ * them.
+ */
 const EXCEPTIONS = "no-exceptions";
 
-/** The scenario in which to look for the bug. */
+/** Returns the scenario in which to look for the mutant's bug with this seed. */
 function scenarioFor(mutant: Mutant, seed: number): Scenario {
   const limits = { mode: "dvv", readFanout: "all", style: "scattered", ...mutant.limits } as const;
   return mutant.scenario?.(seed) ?? swarmRun(seed, limits, { hook: mutant.createHook() }).scenario;
 }
 
-/** Seeds that are tried first, to spare the search. One that no longer catches only costs time. */
+/**
+ * For each mutant, a seed that is known to catch it and is tried first. If that seed stops catching
+ * it, the search only takes longer.
+ */
 const LIKELY_SEEDS: Readonly<Record<string, number>> = {
   "reused-dot": 50,
   "new-version-only": 190,
@@ -38,7 +44,10 @@ const LIKELY_SEEDS: Readonly<Record<string, number>> = {
   "stand-ins-promoted": 23,
 };
 
-/** The scenario of a seed in which the checker catches the mutant; undefined if no seed has one. */
+/**
+ * Returns the scenario of a seed in which the checker catches the mutant, or undefined if no seed
+ * does.
+ */
 function scenarioThatCatches(mutant: Mutant): Scenario | undefined {
   const isLikely = (seed: number) => Number(seed === LIKELY_SEEDS[mutant.name]);
   const seeds = Array.from({ length: mutant.seeds }, (_, i) => i + 1);

@@ -1,4 +1,7 @@
-/** Stories of failures, in the order in which `docs/protocol.md` reads them. */
+/**
+ * The stories (scripted scenarios) of failures, in the order in which `docs/protocol.md` presents
+ * them.
+ */
 import { get, put, type Story } from "./story.ts";
 
 export const FAILURES: readonly Story[] = [
@@ -115,7 +118,7 @@ export const FAILURES: readonly Story[] = [
       network: { latency: "1;other=1" },
     },
     faults: [
-      // Its turn to compare comes later then.
+      // Restarting n2 postpones its turn for anti-entropy, so n1 begins the comparison.
       { kind: "restart", atMs: 500, node: "n2" },
       { kind: "partition", atMs: 1_000, forMs: 1_000, groups: [["n1"], ["n2"]], how: "refuse" },
     ],

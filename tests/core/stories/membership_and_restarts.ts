@@ -1,8 +1,14 @@
-/** Stories of membership and restarts, in the order in which `docs/protocol.md` reads them. */
+/**
+ * The stories (scripted scenarios) of membership and restarts, in the order in which
+ * `docs/protocol.md` presents them.
+ */
 import type { ScenarioInput } from "../../../lib/simulation/scenario/scenario.ts";
 import { get, put, type Story } from "./story.ts";
 
-/** One owner for each key, so that a change of the membership moves whole ranges and little else happens. */
+/**
+ * A scenario with one owner per key, so that a membership change moves whole ranges and little else
+ * happens.
+ */
 const MOVES: ScenarioInput = {
   nodes: 2,
   spares: [{ id: "n3" }],

@@ -1,4 +1,7 @@
-/** Stories of reads and writes, in the order in which `docs/protocol.md` reads them. */
+/**
+ * The stories (scripted scenarios) of reads and writes, in the order in which `docs/protocol.md`
+ * presents them.
+ */
 import { get, put, type Story } from "./story.ts";
 
 export const READS_AND_WRITES: readonly Story[] = [

@@ -1,9 +1,15 @@
-/** What a story of the golden transcripts is; `transcripts_test.ts` tells them. */
+/**
+ * A *story* is the script of one golden transcript: a scenario and its requests.
+ * `transcripts_test.ts` runs the stories.
+ */
 import type { ClientRequest } from "../../../lib/dynamo/types/client_messages.ts";
 import type { Fault } from "../../../lib/faults/faults.ts";
 import type { ScenarioInput } from "../../../lib/simulation/scenario/scenario.ts";
 
-/** One request of a story. It can use the context of an earlier answer, by the name of its request. */
+/**
+ * One request of a story. It can use the context that an earlier request returned, by naming that
+ * request.
+ */
 export interface StoryRequest {
   readonly atMs: number;
   readonly name: string;
@@ -18,9 +24,9 @@ export interface Story {
   readonly scenario: ScenarioInput;
   readonly faults?: readonly Fault[];
   readonly requests: readonly StoryRequest[];
-  /** What happens before is not told. */
+  /** The time at which the transcript begins. Earlier events are left out. */
   readonly fromMs?: number;
-  /** Told too: how the nodes start. */
+  /** True if the transcript also shows how the nodes start. */
   readonly tellsStart?: true;
   readonly untilMs: number;
 }

@@ -1,4 +1,4 @@
-/** Needs valgrind on PATH. */
+/** Tests a node that runs under valgrind, which must be on the PATH. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { CountedNode } from "./counted_node.ts";
