@@ -31,12 +31,10 @@ export async function readChosenFile(
 export function fileText(bytes: Uint8Array): string {
   const [first, second] = bytes;
   // UTF-16 without a byte-order mark is recognised by the zero byte in its first character.
-  if (first === 0xff && second === 0xfe || first !== 0 && second === 0) {
-    return new TextDecoder("utf-16le").decode(bytes);
-  }
-  if (first === 0xfe && second === 0xff || first === 0 && second !== 0) {
-    return new TextDecoder("utf-16be").decode(bytes);
-  }
+  const isLittleEndian = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
+  const isBigEndian = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0);
+  if (isLittleEndian) return new TextDecoder("utf-16le").decode(bytes);
+  if (isBigEndian) return new TextDecoder("utf-16be").decode(bytes);
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   } catch {

@@ -51,10 +51,13 @@ async function measure(
   callers: number,
   count: number,
 ): Promise<{ rate: number; cpu: number }> {
-  const [startedMs, usage] = [performance.now(), process.cpuUsage()];
+  const startedMs = performance.now();
+  const usage = process.cpuUsage();
   await Promise.all(Array.from({ length: callers }, async () => {
     while (count-- > 0) {
-      const result = await way[operation](`k${operation === "put" ? written++ : count % KEYS}`);
+      // Each put writes a new key, and gets read the keys that were written first.
+      const index = operation === "put" ? written++ : count % KEYS;
+      const result = await way[operation](`k${index}`);
       if (result.outcome !== "ok") throw new Error(JSON.stringify(result));
     }
   }));

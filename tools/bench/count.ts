@@ -55,7 +55,8 @@ if (import.meta.main) {
   const checkouts = checkoutsOf(positionals);
   const only = chosen(values.only, [...SIMULATIONS.keys(), "requests", "batches"]);
   requireValgrind();
-  const rows = [["instructions", "this", ...checkouts.length > 1 ? ["other", "ratio"] : []]];
+  const heads = checkouts.length > 1 ? ["this", "other", "ratio"] : ["this"];
+  const rows = [["instructions", ...heads]];
   for (const name of only) {
     console.error(`Counting ${name}`);
     const simulation = SIMULATIONS.get(name);

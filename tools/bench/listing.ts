@@ -61,10 +61,13 @@ async function memoryBytes(): Promise<number> {
 }
 
 async function listAll(): Promise<string> {
-  const [startedMs, before] = [performance.now(), await memoryBytes()];
-  let [count, peak] = [0, before];
+  const startedMs = performance.now();
+  const before = await memoryBytes();
+  let count = 0;
+  let peak = before;
   for await (const _ of client.keys()) {
-    if (++count % 10_000 === 0) peak = Math.max(peak, await memoryBytes());
+    count++;
+    if (count % 10_000 === 0) peak = Math.max(peak, await memoryBytes());
   }
   assert.equal(count, keys);
   return `${keys} keys in ${formatSeconds(performance.now() - startedMs)}; ` +

@@ -73,7 +73,9 @@ async function timeRequests(
   for (const checkout of checkouts) {
     const system = await start(checkout, batched.includes(checkout));
     running.defer(() => system.close());
-    const afterFill = async () => void figures.push(await peakOf(system, "after the warm-up"));
+    const afterFill = async (): Promise<void> => {
+      figures.push(await peakOf(system, "after the warm-up"));
+    };
     systems.push({ ...system, afterFill });
   }
   const rows = await Promise.race([interrupted.promise, runRounds(systems, load, () => {})]);
@@ -122,6 +124,7 @@ if (import.meta.main) {
   });
   if (positionals.length !== 1) throw new Error("Name the directory of the other checkout");
   const checkouts = checkoutsOf(positionals);
+  // The index of the flag's value is the number of checkouts that get batches, this one first.
   const batchedCount = [undefined, "this", "both"].indexOf(values.multiplex);
   if (batchedCount < 0) {
     throw new Error(`--multiplex takes this or both: it is '${values.multiplex}'`);

@@ -80,7 +80,9 @@ function rowsOf(costs: readonly (readonly Cost[])[]): string[][] {
     const medians = values.map((all) => `${Number(quartilesOf(all)?.middle.toPrecision(3))}`);
     const [ours = [], theirs = []] = values;
     const ratios = theirs.map((value, pair) => (ours[pair] as number) / value);
-    return [figure, ...medians, ...ratios.length > 0 ? [formatQuartiles(quartilesOf(ratios))] : []];
+    const row = [figure, ...medians];
+    if (ratios.length > 0) row.push(formatQuartiles(quartilesOf(ratios)));
+    return row;
   });
 }
 

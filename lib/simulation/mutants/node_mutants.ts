@@ -311,7 +311,10 @@ export class FailedStoreForgotten implements FaultHook {
   private storesOf({ id, boot }: Machine): Set<number> {
     const process = `${id}/${boot}`;
     let ids = this.stores.get(process);
-    if (ids === undefined) this.stores.set(process, ids = new Set());
+    if (ids === undefined) {
+      ids = new Set();
+      this.stores.set(process, ids);
+    }
     return ids;
   }
 }

@@ -47,9 +47,11 @@ export class CountedNode {
   async turn(): Promise<void> {
     sendSignal(this.child, "SIGCONT");
     let before: string | null = null;
-    for (let now = this.rest(); now === null || now !== before; now = this.rest()) {
+    let now = this.rest();
+    while (now === null || now !== before) {
       before = now;
       await new Promise((resolve) => setTimeout(resolve, 1));
+      now = this.rest();
     }
     sendSignal(this.child, "SIGSTOP");
   }
