@@ -14,19 +14,19 @@ import { simulate } from "dynamo-simulator/simulation";
 const host = "127.0.0.1";
 const GET = "GET / HTTP/1.1\r\nhost: a\r\n\r\n";
 const greet = (socket) => socket.resume().end("hello");
-const heard = (socket) => socket.toArray().then((all) => all.join(""), ({ code }) => code);
+const receivedBy = (socket) => socket.toArray().then((all) => all.join(""), ({ code }) => code);
 
 /**
  * Declares a probe of the server that `create` returns. `observe` gets a function that connects to
  * that server.
  */
-function probeServer(name, create, look) {
+function probeServer(name, create, observe) {
   probe(name, async () => {
     const server = create();
     await once(server.listen(0, host), "listening");
     const connect = (options) => net.connect({ host, port: server.address().port, ...options });
     try {
-      return await look(connect, server);
+      return await observe(connect, server);
     } finally {
       await once(server.close(), "close");
     }
@@ -45,11 +45,11 @@ probeServer("maxConnections", net.createServer, async (connect, server) => {
   const first = connect();
   const [kept] = await once(server, "connection");
   server.on("connection", greet).on("drop", ({ remoteAddress }) => seen.push(remoteAddress));
-  seen.push(await heard(connect()));
+  seen.push(await receivedBy(connect()));
   server.maxConnections = 0;
-  seen.push(await heard(connect()));
+  seen.push(await receivedBy(connect()));
   greet(kept);
-  return [seen, await heard(first)];
+  return [seen, await receivedBy(first)];
 });
 
 probeServer(
@@ -59,14 +59,14 @@ probeServer(
     const client = connect({ keepAlive: true }).setNoDelay().unref().ref().end("early");
     const [socket] = await once(server, "connection");
     const seen = [socket.setKeepAlive(true, 1_000).isPaused(), socket.writableHighWaterMark];
-    return [seen, await heard(socket), await heard(client)];
+    return [seen, await receivedBy(socket), await receivedBy(client)];
   },
 );
 
 probeServer(
   "blockList",
   () => net.createServer(blockList(), greet),
-  async (connect) => [await heard(connect()), await heard(connect(blockList()))],
+  async (connect) => [await receivedBy(connect()), await receivedBy(connect(blockList()))],
 );
 
 probeServer(
@@ -79,7 +79,7 @@ probeServer(
     await once(spare.close(), "close");
     const client = connect({ localAddress: host, localPort });
     const [{ remoteAddress, remotePort }] = await once(server, "connection");
-    return [remoteAddress, remotePort === localPort, await heard(client)];
+    return [remoteAddress, remotePort === localPort, await receivedBy(client)];
   },
 );
 
@@ -88,7 +88,7 @@ probeServer("a socket's timeout and signal", net.createServer, async (connect, s
   const client = connect({ timeout: 5, signal: ending.signal });
   await Promise.all([once(client, "timeout"), once(server, "connection")]);
   ending.abort();
-  return heard(client);
+  return receivedBy(client);
 });
 
 probeServer(
@@ -129,7 +129,7 @@ for (
     async (connect) => {
       const client = connect();
       if (sent) client.write(sent);
-      return (await heard(client)).match(/HTTP\/1.1 \d+/g);
+      return (await receivedBy(client)).match(/HTTP\/1.1 \d+/g);
     },
   );
 }
@@ -143,7 +143,7 @@ probeServer(
     server.on("request", () => Object.assign(server, { headersTimeout: 20, requestTimeout: 20 }));
     const client = connect();
     client.write("PUT / HTTP/1.1\r\nhost: a\r\ncontent-length: 9\r\n\r\n");
-    return heard(client);
+    return receivedBy(client);
   },
 );
 
@@ -153,7 +153,7 @@ probeServer("fetch sends a stream piece by piece", http.createServer, async (_, 
   stream.enqueue(new Uint8Array([65]));
   server.on("request", async (request, response) => {
     request.once("data", () => stream.close());
-    response.setHeader("connection", "close").end(await heard(request));
+    response.setHeader("connection", "close").end(await receivedBy(request));
   });
   const url = `http://${host}:${server.address().port}`;
   return (await fetch(url, { method: "PUT", body, duplex: "half" })).text();
@@ -169,7 +169,7 @@ test("a slow handler, an idle connection and an upgraded one outlast requestTime
     client.write(GET);
     await cluster.sleep(1_000);
     client.write("GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: a\r\n\r\n");
-    assert.match(await heard(client), /^HTTP\/1.1 200 .*hello$/s);
+    assert.match(await receivedBy(client), /^HTTP\/1.1 200 .*hello$/s);
   });
 });
 

@@ -32,12 +32,12 @@ async function* slowly() {
  * Declares a probe of file operations. `observe` gets a file that contains the text, an unused path
  * beside it, and their folder.
  */
-function probeFiles(name, look) {
+function probeFiles(name, observe) {
   probe(name, async () => {
     const folder = await files.mkdtemp(join(tmpdir(), "probe-"));
     await writeFile(join(folder, "tea"), TEXT);
     try {
-      return await look(join(folder, "tea"), join(folder, "new"), folder);
+      return await observe(join(folder, "tea"), join(folder, "new"), folder);
     } finally {
       await files.rm(folder, { recursive: true });
     }

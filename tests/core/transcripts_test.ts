@@ -65,7 +65,7 @@ function contextOf(reply: ClientReply): CausalContext | null {
  * Remembers the purpose of each node's calls and disk accesses, so that the transcript can name it
  * when they complete.
  */
-class Asked {
+class Purposes {
   private readonly calls = new Map<string, string>();
   private readonly changes = new Map<string, string>();
 
@@ -103,7 +103,7 @@ class Asked {
 
 function transcriptOf(story: Story): string {
   const scenario = parseScenario({ seed: 1, ...story.scenario });
-  const { fromMs = 0, tellsStart = false } = story;
+  const { fromMs = 0, showsStart = false } = story;
   const lines = [story.about, ""];
   // The driver writes its first lines before the simulation, with its clock, exists.
   const started: { world?: Simulation } = {};
@@ -114,11 +114,11 @@ function transcriptOf(story: Story): string {
   const driver = new Player(story, write);
   const running = new Simulation({ ...worldOf(scenario), json: true, driver });
   started.world = running;
-  const asked = new Asked();
+  const asked = new Purposes();
   const tracer: Tracer = {
     stepped: (node, event, effects) => {
       for (const effect of effects) asked.note(node, effect);
-      if (!tellsStart && asked.isStart(node, event)) return;
+      if (!showsStart && asked.isStart(node, event)) return;
       const shown = effects.filter((effect) => effect.kind !== "timer");
       if (nowUs() < fromMs * 1_000 || (event.kind === "timer" && shown.length === 0)) return;
       write(`  ${node}  ${asked.describe(node, event)}`);

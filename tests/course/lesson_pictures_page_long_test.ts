@@ -39,7 +39,7 @@ async function show(page: Page, picture: string, scenario: object, atMs: number)
 }
 
 /** Waits until the picture, or its text alternative, contains `text`. */
-async function says(page: Page, text: string): Promise<void> {
+async function waitForText(page: Page, text: string): Promise<void> {
   const picture = page.locator(PICTURE);
   await picture.getByText(text).or(picture.getByLabel(text)).first().waitFor();
 }
@@ -67,38 +67,38 @@ const SHOWN: readonly [picture: string, scenario: object, atMs: number, words: s
 ];
 
 /** For each picture, steps that operate its controls and check the result. */
-const TURNS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
+const INTERACTIONS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
   async hashing(page) {
     await knob(page, "Nodes").press("ArrowRight");
-    await says(page, "Adding n6 moved 3 of 20 keys, from n4");
-    await says(page, "Adding n6 moved 16 of 20 keys");
+    await waitForText(page, "Adding n6 moved 3 of 20 keys, from n4");
+    await waitForText(page, "Adding n6 moved 16 of 20 keys");
     await knob(page, "Nodes").press("Home");
-    await says(page, "20 keys on 4 nodes");
+    await waitForText(page, "20 keys on 4 nodes");
   },
   async tokens(page) {
     await knob(page, "Tokens").press("End");
-    await says(page, "Shares from 19% to 21%");
+    await waitForText(page, "Shares from 19% to 21%");
   },
   async walk(page) {
     await page.getByRole("checkbox", { name: "n3" }).press("Space");
-    await says(page, "n5 stand-in for n2");
+    await waitForText(page, "n5 stand-in for n2");
     await knob(page, "N").press("Home");
-    await says(page, "The walk from cart meets n1.");
+    await waitForText(page, "The walk from cart meets n1.");
     await page.getByLabel("Key").fill("<b>list");
-    await says(page, "The walk from <b>list meets");
+    await waitForText(page, "The walk from <b>list meets");
   },
   async quorums(page) {
     await page.click("text=Try other sizes");
     await knob(page, "R").press("ArrowLeft");
-    await says(page, "R + W = 3 ≤ N = 3: the sets can miss each other.");
+    await waitForText(page, "R + W = 3 ≤ N = 3: the sets can miss each other.");
     await knob(page, "W").press("End");
-    await says(page, "R + W = 4 > N = 3: the sets overlap");
+    await waitForText(page, "R + W = 4 > N = 3: the sets overlap");
     await knob(page, "N").press("Home");
-    await says(page, "R + W = 2 > N = 1");
+    await waitForText(page, "R + W = 2 > N = 1");
   },
   async gossip(page) {
     await page.getByRole("button", { name: /^n1, / }).press("Enter");
-    await says(page, "n1 is up");
+    await waitForText(page, "n1 is up");
   },
 };
 
@@ -107,13 +107,13 @@ testInBrowser("the lessons' pictures", ["--no-cluster"], {
     const page = await open("/learn/own", STILL);
     for (const [name, scenario, atMs, words] of SHOWN) {
       await show(page, name, scenario, atMs);
-      await says(page, words);
+      await waitForText(page, words);
       await checkPage(page, name, PICTURE);
       if (Deno.env.get("UPDATE_PICTURES") === "1" && name !== "ranges") {
         await page.locator(PICTURE).screenshot({ path: `docs/concepts/${name}.png` });
       }
       // The picture of a sloppy quorum has no controls to operate.
-      if (scenario !== RUNS.split) await TURNS[name]?.(page);
+      if (scenario !== RUNS.split) await INTERACTIONS[name]?.(page);
     }
   },
 
@@ -121,12 +121,12 @@ testInBrowser("the lessons' pictures", ["--no-cluster"], {
     const page = await open("/learn/own", PHONE);
     for (const [name, scenario, atMs, words] of SHOWN) {
       await show(page, name, scenario, atMs);
-      await says(page, words);
+      await waitForText(page, words);
       await checkPage(page, name, PICTURE);
       if (name !== "hashing") continue;
       const { width = 0, height = 0 } = await knob(page, "Nodes").boundingBox() ?? {};
       await knob(page, "Nodes").tap({ position: { x: width - 4, y: height / 2 } });
-      await says(page, "Adding n8 moved");
+      await waitForText(page, "Adding n8 moved");
     }
   },
 
@@ -144,7 +144,7 @@ testInBrowser("the lessons' pictures", ["--no-cluster"], {
       ] as const
     ) {
       await show(page, name, scenario, 10);
-      await says(page, `The picture “${name}” needs ${lack}`);
+      await waitForText(page, `The picture “${name}” needs ${lack}`);
       assert.ok(await page.isVisible(".stage-picture"), name);
     }
   },

@@ -17,7 +17,7 @@ async function press(page: Page, keys: readonly string[]): Promise<void> {
 }
 
 /** Checks the page at window sizes from a phone to a large screen, in light and dark schemes. */
-async function checkLooks(page: Page, name: string): Promise<void> {
+async function checkSizesAndSchemes(page: Page, name: string): Promise<void> {
   for (
     const [width, height, colorScheme] of [
       [390, 844, "dark"],
@@ -56,7 +56,7 @@ Deno.test("two nodes are cut off from each other, come to believe it, and find e
     await end.waitFor();
     await page.locator(".time-named .mark-fault", { hasText: text }).waitFor();
     assert.equal(await page.locator(".stage .fault-line").count(), 1);
-    await checkLooks(page, "a fault");
+    await checkSizesAndSchemes(page, "a fault");
 
     // A node believes a peer down after three unanswered calls. Gossip picks peers at random and
     // may take long to make them, so requests speed that up.
@@ -103,7 +103,7 @@ Deno.test("hints for dead nodes grow on the plots and in the list, and drain whe
     await post("/load", { operation: "put", count: 300, keyCount: 300 });
     await waitForValue(page, "hints", /^[1-9]/);
     await page.locator(".hint-queues tr", { hasText: /^n1n2\d/ }).waitFor();
-    await checkLooks(page, "hints");
+    await checkSizesAndSchemes(page, "hints");
 
     // A page that is opened later must show the same history.
     const later = await open("/clusters/demo", { ...FOR_AXE, colorScheme: "dark" });

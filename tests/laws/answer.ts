@@ -10,7 +10,7 @@ import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { Question } from "./drawn_question.ts";
 import { type Replay, replay } from "./replay.ts";
 
-export interface Answer {
+export interface QuestionAnswer {
   readonly question: Question;
   readonly seed: number;
   /** The question's scenario with its defaults. */
@@ -25,13 +25,13 @@ export interface Answer {
   replays(): readonly Replay[];
 }
 
-export type Ask = (question: Question, seed: number) => Promise<Answer>;
+export type Ask = (question: Question, seed: number) => Promise<QuestionAnswer>;
 
 export function scenarioOf(question: Question, seed = 1): Scenario {
   return readDefinition(question).scenario({}, seed);
 }
 
-export async function answerOf(question: Question, seed: number): Promise<Answer> {
+export async function answerOf(question: Question, seed: number): Promise<QuestionAnswer> {
   const definition = JSON.stringify(question);
   const prepared = preparePlan({ experiment: "own", definition, given: {} });
   let firstSeed = NaN;
@@ -53,12 +53,12 @@ export async function answerOf(question: Question, seed: number): Promise<Answer
 }
 
 /** Wraps `ask` with a cache, so that a question that several laws ask runs only once. */
-export function remembering(ask: Ask): Ask {
-  const answers = new Map<string, Promise<Answer>>();
+export function cached(ask: Ask): Ask {
+  const answers = new Map<string, Promise<QuestionAnswer>>();
   return (question, seed) => {
     const key = JSON.stringify([question, seed]);
     if (!answers.has(key)) answers.set(key, ask(question, seed));
-    return answers.get(key) as Promise<Answer>;
+    return answers.get(key) as Promise<QuestionAnswer>;
   };
 }
 
@@ -66,14 +66,14 @@ export function remembering(ask: Ask): Ask {
  * Returns the figure `name` from the row of one kind of operation. It is NaN if the figure is empty
  * or the row is missing.
  */
-export function figure({ rows }: Answer, kind: string, name: string): number {
+export function figure({ rows }: QuestionAnswer, kind: string, name: string): number {
   return Number(rows.find(({ operation }) => operation === kind)?.[name] ?? NaN);
 }
 
-export function kindsOf({ rows }: Answer): string[] {
+export function kindsOf({ rows }: QuestionAnswer): string[] {
   return rows.map(({ operation }) => `${operation}`);
 }
 
-export function warnsOf({ warnings }: Answer, subject: string): boolean {
+export function warnsOf({ warnings }: QuestionAnswer, subject: string): boolean {
   return warnings.some((warning) => warning.includes(subject));
 }

@@ -3,7 +3,7 @@ import { FIGURE_NAMES } from "../../lib/experiments/figures/figures.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { MixedWorkload } from "../../lib/simulation/workload/workload_plan.ts";
-import { type Answer, figure, kindsOf, warnsOf } from "./answer.ts";
+import { figure, kindsOf, type QuestionAnswer, warnsOf } from "./answer.ts";
 import type { Json } from "./dice.ts";
 import type { Question } from "./drawn_question.ts";
 import { type Law, near } from "./law.ts";
@@ -38,7 +38,7 @@ export const microsecond: Law = {
     return FIGURE_NAMES.map((name) => {
       // The added microsecond itself lowers a high throughput, so the time per operation is
       // compared instead.
-      const of = (each: Answer): number =>
+      const of = (each: QuestionAnswer): number =>
         name === "throughput"
           ? 1_000 * clients / (figure(each, "all", name) || NaN)
           : figure(each, "all", name);

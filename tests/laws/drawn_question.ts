@@ -32,7 +32,7 @@ const FAMILIES = { any, faultless, calm, readBack, refill, overload, unpaused, c
 type Family = keyof typeof FAMILIES;
 
 /** Consecutive seeds cycle through these families, so even a short sweep covers all of them. */
-const TURNS: readonly Family[] = [
+const FAMILY_CYCLE: readonly Family[] = [
   "any",
   "faultless",
   "any",
@@ -52,7 +52,7 @@ const TURNS: readonly Family[] = [
 
 export function drawQuestion(
   seed: number,
-  family: Family = TURNS[seed % TURNS.length] as Family,
+  family: Family = FAMILY_CYCLE[seed % FAMILY_CYCLE.length] as Family,
 ): Question {
   const dice = new Dice(SeededRandom.from(seed).child("question"));
   // The name is part of the runs' seeds, so each question gets different ones.

@@ -3,7 +3,7 @@
  * law needs no expected values, so it can check any question.
  */
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
-import { type Answer, type Ask, scenarioOf } from "./answer.ts";
+import { type Ask, type QuestionAnswer, scenarioOf } from "./answer.ts";
 import type { Question } from "./drawn_question.ts";
 
 /** A number from an answer, and the range in which a law requires it to lie. */
@@ -29,7 +29,7 @@ export interface Law {
    * Returns the law's claims about the answer, or none if the run turned out to be outside the
    * domain.
    */
-  claims(answer: Answer, ask: Ask): Claim[] | Promise<Claim[]>;
+  claims(answer: QuestionAnswer, ask: Ask): Claim[] | Promise<Claim[]>;
 }
 
 interface Verdict {

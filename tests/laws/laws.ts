@@ -4,13 +4,13 @@
  */
 import { doubling, microsecond } from "./change_laws.ts";
 import type { Law } from "./law.ts";
-import { agreesWithPbs, secondOpinion } from "./model_laws.ts";
+import { agreesWithPbs, agreesWithReferenceStore } from "./model_laws.ts";
 import { bytesOverLinks, refillTime, roundTrips } from "./network_laws.ts";
 import { servedRecount, staleRecount } from "./recount_laws.ts";
 import {
+  disruptionsAreReported,
   emptyHasReason,
   kindsAddUp,
-  mishapsWarn,
   ordered,
   quorumsOverlap,
   recoveryComesFirst,
@@ -21,7 +21,7 @@ export const LAWS = {
   ordered,
   kindsAddUp,
   emptyHasReason,
-  mishapsWarn,
+  disruptionsAreReported,
   quorumsOverlap,
   recoveryComesFirst,
   servedRecount,
@@ -35,5 +35,5 @@ export const LAWS = {
   microsecond,
   doubling,
   agreesWithPbs,
-  secondOpinion,
+  agreesWithReferenceStore,
 } satisfies Record<string, Law>;

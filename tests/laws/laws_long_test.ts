@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { TEST_SEED } from "../support/seed.ts";
-import { answerOf, remembering } from "./answer.ts";
+import { answerOf, cached } from "./answer.ts";
 import { drawQuestion } from "./drawn_question.ts";
 import { judge } from "./law.ts";
 import { LAWS } from "./laws.ts";
@@ -25,7 +25,7 @@ Deno.test(`laws: ${QUESTIONS} drawn questions from seed ${FIRST} keep all laws`,
   const failedSeeds = new Set<number>();
   for (let seed = FIRST; seed < FIRST + QUESTIONS; seed++) {
     const question = drawQuestion(seed);
-    const ask = remembering(answerOf);
+    const ask = cached(answerOf);
     const report = (finding: object) => {
       failedSeeds.add(seed);
       console.log(JSON.stringify({ seed, ...finding, question }));

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../lib/random/seeded.ts";
-import { type Answer, answerOf, type Ask, remembering } from "./answer.ts";
+import { answerOf, type Ask, cached, type QuestionAnswer } from "./answer.ts";
 import type { Question } from "./drawn_question.ts";
 import { judge, type Law, near } from "./law.ts";
 import { LAWS } from "./laws.ts";
@@ -44,7 +44,7 @@ const WIPED = {
   faults: [{ kind: "wipe", node: "n1", atMs: 20, downMs: 1 }],
 };
 
-type Falsify = (answer: Answer) => Answer;
+type Falsify = (answer: QuestionAnswer) => QuestionAnswer;
 
 function changed(kind: string, name: string, change: (value: number) => number | null): Falsify {
   return (answer) => ({
@@ -74,7 +74,7 @@ const CASES: Record<keyof typeof LAWS, readonly Case[]> = {
     [CLOSED, "p50", changed("get", "p50", () => null)],
     [PARTITIONED, "convergeMs", changed("all", "whyEmpty", () => null)],
   ],
-  mishapsWarn: [
+  disruptionsAreReported: [
     [PARTITIONED, "faults[0]", withoutWarnings],
     [PARTITIONED, "preload", withoutWarnings],
   ],
@@ -91,10 +91,13 @@ const CASES: Record<keyof typeof LAWS, readonly Case[]> = {
   microsecond: [scaled(CLOSED, "all", "messages", 1.03)],
   doubling: [scaled(CLOSED, "put", "mean", 1.03)],
   agreesWithPbs: [scaled(READ_BACK, "get", "stale", 0.5)],
-  secondOpinion: [scaled(CALM, "get", "p50", 1.02), scaled(CALM, "all", "messages", 1.1)],
+  agreesWithReferenceStore: [
+    scaled(CALM, "get", "p50", 1.02),
+    scaled(CALM, "all", "messages", 1.1),
+  ],
 };
 
-const ask = remembering(answerOf);
+const ask = cached(answerOf);
 
 for (const [id, law] of Object.entries(LAWS)) {
   Deno.test(`laws: a falsified answer breaks the law that ${law.name}`, async () => {

@@ -34,7 +34,7 @@ export const agreesWithPbs: Law = {
   domain: "N nodes, instant disks, a constant way to the clients, and new keys that are read back",
   isStatistical: true,
   appliesTo: ({ nodes, config, disk, network, workload }, question) =>
-    givesOnly(question, PBS_FIELDS) && nodes.length === config.n &&
+    setsOnly(question, PBS_FIELDS) && nodes.length === config.n &&
     disk.load === "0" && disk.store === "0" && Number(network.clients) >= 0 &&
     workload.kind === "mix" && workload.inserts === 1 && hasOnlyActs(workload, ["put"]),
   claims(answer) {
@@ -62,12 +62,12 @@ const CALM_FIELDS = {
   workload: ["operations", "rate", "keys", "acts", "zone", "routing"],
 };
 
-export const secondOpinion: Law = {
+export const agreesWithReferenceStore: Law = {
   name: "latency, stale and messages agree with a store that shares no code with the product",
   domain: "only nodes, N, R, W, delays, a rate, and gets, puts and updates; with regions, N nodes",
   isStatistical: true,
   appliesTo: ({ nodes, config, network, workload }, question) =>
-    givesOnly(question, CALM_FIELDS) && /^all=(exp|uniform)?[\d.,()]+$/.test(network.latency) &&
+    setsOnly(question, CALM_FIELDS) && /^all=(exp|uniform)?[\d.,()]+$/.test(network.latency) &&
     (network.zones ? nodes.length === config.n : nodes.length >= config.n) &&
     workload.kind === "mix" && workload.rate !== undefined && workload.routing !== "sticky" &&
     hasOnlyActs(workload, ["get", "put", "update"]),
@@ -115,7 +115,7 @@ function setupOf({ nodes, config, network, workload }: Scenario): Setup {
 }
 
 /** True if the question sets no fields other than its nodes and those listed in `known`. */
-function givesOnly(question: Question, known: Record<string, readonly string[]>): boolean {
+function setsOnly(question: Question, known: Record<string, readonly string[]>): boolean {
   const { name: _name, question: _question, nodes: _nodes, ...sections } = question;
   return Object.entries(sections).every(([section, fields]) =>
     section in known &&

@@ -1,7 +1,7 @@
 /** Laws of the network: nothing is faster than its delays and its bandwidth allow. */
 import { type Leg, parseLegs } from "../../lib/random/latency.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
-import { type Answer, figure, warnsOf } from "./answer.ts";
+import { figure, type QuestionAnswer, warnsOf } from "./answer.ts";
 import { atLeast, atMost, type Law, meanOf } from "./law.ts";
 import { isServed } from "./replay.ts";
 import { minMs, shapeOf } from "./specs.ts";
@@ -102,7 +102,7 @@ export const refillTime: Law = {
  * Returns the bandwidth that limits each link until the copies are equal, or NaN if there is no
  * limit. A bandwidth fault counts if it is set to last that long, and no warning names it.
  */
-function bytesPerMs(answer: Answer): number {
+function bytesPerMs(answer: QuestionAnswer): number {
   const { network, faults } = answer.scenario;
   const convergeMs = figure(answer, "all", "convergeMs");
   const [ofFault] = faults.flatMap((fault, i) => {

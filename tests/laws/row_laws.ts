@@ -1,7 +1,7 @@
 /** Laws that compare the figures of an answer with each other, and with the answer's warnings. */
 import { FIGURE_NAMES } from "../../lib/experiments/figures/figures.ts";
 import { endOf, type Fault, FAULTS } from "../../lib/faults/faults.ts";
-import { type Answer, figure, kindsOf, warnsOf } from "./answer.ts";
+import { figure, kindsOf, type QuestionAnswer, warnsOf } from "./answer.ts";
 import { atLeast, atMost, between, exactly, holds, type Law, meanOf, near, sumOf } from "./law.ts";
 import { isServed } from "./replay.ts";
 
@@ -54,19 +54,19 @@ export const emptyHasReason: Law = {
       FIGURE_NAMES.filter((name) => Number.isNaN(figure(answer, kind, name))).map((name) =>
         holds(
           `a reason for the empty ${kind} ${name}`,
-          !hasSubject(answer, kind, name) || saysWhy(answer, kind, name),
+          !hasSubject(answer, kind, name) || explainsEmptyFigure(answer, kind, name),
         )
       )
     );
   },
 };
 
-function saysWhy({ rows }: Answer, kind: string, name: string): boolean {
+function explainsEmptyFigure({ rows }: QuestionAnswer, kind: string, name: string): boolean {
   return rows.some(({ operation, whyEmpty }) => operation === kind && `${whyEmpty}`.includes(name));
 }
 
 /** True if the run contained what the figure measures, so that the figure should have a value. */
-function hasSubject(answer: Answer, kind: string, name: string): boolean {
+function hasSubject(answer: QuestionAnswer, kind: string, name: string): boolean {
   const hasServed = (wanted: string): boolean =>
     (kind === wanted || kind === "all") && figure(answer, wanted, "served") > 0;
   if (["mean", "sd", "p50", "p99", "p999", "busiest"].includes(name)) return hasServed(kind);
@@ -75,7 +75,7 @@ function hasSubject(answer: Answer, kind: string, name: string): boolean {
   return name !== "recoverMs" || answer.scenario.faults.length > 0;
 }
 
-export const mishapsWarn: Law = {
+export const disruptionsAreReported: Law = {
   name: "a warning names a preload that failed, and a fault that the end of the load cut short",
   domain: "a run with such a preload, or with such a fault that does not recur",
   claims(answer) {
@@ -95,7 +95,7 @@ export const mishapsWarn: Law = {
  * True if the fault's node has been replaced or removed by `toMs`. Such a node's crash does not
  * count as cut short.
  */
-function hasLostItsNode(fault: Fault, { scenario }: Answer, toMs: number): boolean {
+function hasLostItsNode(fault: Fault, { scenario }: QuestionAnswer, toMs: number): boolean {
   if (!("node" in fault) || fault.atMs > toMs) return false;
   return scenario.faults.some((each) =>
     (each.kind === "replace" || (each.kind === "remove" && !each.alive)) &&

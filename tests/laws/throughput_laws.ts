@@ -4,7 +4,7 @@
  */
 import { parseDistribution } from "../../lib/random/latency.ts";
 import type { MixedWorkload } from "../../lib/simulation/workload/workload_plan.ts";
-import { type Answer, figure } from "./answer.ts";
+import { figure, type QuestionAnswer } from "./answer.ts";
 import { atMost, type Law, meanOf, near, sumOf } from "./law.ts";
 import { isServed, latencyMs } from "./replay.ts";
 
@@ -99,7 +99,7 @@ function operationsPerPause({ acts, readBack = 0 }: MixedWorkload): number {
  * Returns the share of the run that is ramp-up or ramp-down: each client may be out of step for one
  * cycle as the run begins or ends.
  */
-function shareOfEdges(answer: Answer, pauseMs: number): number {
+function shareOfEdges(answer: QuestionAnswer, pauseMs: number): number {
   const shares = answer.replays().map(({ operations, measured, fromMs }) => {
     const ofWarmUp = operations.filter(({ endedAt }) => endedAt / 1_000 > fromMs)
       .map((each) => ({ first: each, last: each }));

@@ -147,7 +147,7 @@ export class HostedCluster {
   }
 
   /** Waits until each of the nodes has a complete disk, and believes that the others are up. */
-  async untilWell(ids = this.ids): Promise<void> {
+  async untilHealthy(ids = this.ids): Promise<void> {
     for (const id of ids) {
       await until(`${id} is ready and reaches its peers`, async () => {
         const { ready, recovery, peers } = JSON.parse(

@@ -75,7 +75,7 @@ async function foundWithRelease(): Promise<void> {
     await five.start(id, RELEASED, [...address, ...part]);
   }
   await five.admin("transfers", "--watch");
-  await five.untilWell();
+  await five.untilHealthy();
 }
 
 /** Starts the clients' load, and returns a function that ends it. */
@@ -99,7 +99,7 @@ async function upgrade(): Promise<void> {
     await five.end(id, "SIGTERM", RELEASED_STOP_MS);
     await untilMoreWrites();
     await start(five, id);
-    await five.untilWell();
+    await five.untilHealthy();
   }
 }
 
@@ -129,7 +129,7 @@ async function cut(how: "cutOneWay" | "cutBothWays", from: string, to: string): 
   await until(`${from} tells of the cut`, () => hasLogged(from, warning, length));
   await untilMoreWrites(KEYS * 2);
   await heal();
-  await five.untilWell();
+  await five.untilHealthy();
 }
 
 async function replaceDisk(id: string): Promise<void> {
@@ -145,7 +145,7 @@ async function replaceDisk(id: string): Promise<void> {
     return (await five.get(id, "/ready?quorum"))?.status === 200;
   });
   await started;
-  await five.untilWell();
+  await five.untilHealthy();
 }
 
 async function changeAddress(id: string, address: string): Promise<void> {
@@ -154,7 +154,7 @@ async function changeAddress(id: string, address: string): Promise<void> {
   await five.host(id).moveTo(address);
   await untilMoreWrites();
   await start(five, id);
-  await five.untilWell();
+  await five.untilHealthy();
   await untilMoreWrites();
   assert.ok(!logged.slice(length).join().includes("the address is no longer used"));
 }
@@ -165,7 +165,7 @@ async function foundThree(): Promise<void> {
     await three.addHost(id, ADDRESSES[6 + i] as string);
   }
   await Promise.all(["c", "a", "b"].map((id) => start(three, id)));
-  await three.untilWell();
+  await three.untilHealthy();
 }
 
 /**

@@ -153,7 +153,7 @@ const STORIES: readonly (ClusterShape & { name: string; outages: readonly Outage
       },
       repair: async (cluster) => {
         await restart(cluster, ["n2", "n3"]);
-        await cluster.untilWell();
+        await cluster.untilHealthy();
       },
     }, {
       what: "two start on empty disks",
@@ -227,7 +227,7 @@ Deno.test(
         await cluster.untilSeries('ALERTS{alertname="DynamoNodeDown"}', 1, traffic);
         cluster.start(id);
         await cluster.untilSeries("dynamo_quorum_ready == 1", 3, traffic);
-        await cluster.untilWell();
+        await cluster.untilHealthy();
       }
       for (const outcome of ["served", "rejected", "unauthorized"]) {
         await cluster.untilSeries(`sum(dynamo_kv_requests_total{outcome="${outcome}"}) > 0`);

@@ -152,7 +152,7 @@ export class ScrapedCluster {
   }
 
   /** Waits until Prometheus sees that every node is ready and reaches its peers. */
-  async untilWell(): Promise<void> {
+  async untilHealthy(): Promise<void> {
     const { length } = this.ids;
     await this.untilSeries("dynamo_quorum_ready == 1", length);
     await this.untilSeries("dynamo_peer_up == 1", length * (length - 1));
@@ -177,7 +177,7 @@ export function withScrapedCluster(
     try {
       cluster.startPrometheus();
       for (const id of cluster.ids) cluster.start(id);
-      await cluster.untilWell();
+      await cluster.untilHealthy();
       await work(cluster);
     } catch (error) {
       console.error(cluster.log.split("\n").slice(-40).join("\n"));

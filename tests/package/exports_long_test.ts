@@ -73,7 +73,7 @@ Deno.test("exports", async (t) => {
     }
     await t.step(
       "a write is sent once, and has failed only if it was not sent",
-      () => tellsOutcomes(project),
+      () => reportsOutcomes(project),
     );
     await t.step("the client runs in a browser", () => runsInBrowser(built, plain));
     await t.step("the simulation's example runs", async () => {
@@ -139,7 +139,7 @@ async function runsSecure(project: string, example: Example): Promise<void> {
  * Checks the outcomes that the client reports. The test program runs its own server, which picks
  * its response by the key's name and finally stops listening.
  */
-async function tellsOutcomes(project: string): Promise<void> {
+async function reportsOutcomes(project: string): Promise<void> {
   const code = `${IMPORT_CLIENT}
     import { createServer } from "node:net";
     let requests = 0;

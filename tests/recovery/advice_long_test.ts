@@ -41,7 +41,7 @@ function stories(name, origin, found, ...all) {
             match(next, says);
             await act(it, next, text);
           }
-          await it.untilWell();
+          await it.untilHealthy();
           await it.compare();
         });
         if (!hasPassed) return;

@@ -179,7 +179,7 @@ export class AdvisedCluster {
     return findings;
   }
 
-  untilWell = () => this.untilStatus("all is well", ({ length }, code) => !length && code === 0);
+  untilHealthy = () => this.untilStatus("all is well", ({ length }, code) => !length && code === 0);
 
   /** Waits until `/ready?quorum` succeeds on each of the nodes. */
   async untilReady(ids = [...this.nodes.keys()]): Promise<void> {

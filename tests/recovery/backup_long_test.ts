@@ -49,14 +49,14 @@ async function admin(cluster: RunningCluster, args: string[], input = "") {
 /**
  * An interceptor for each request that reads records from the member `id`. `ask` sends the request.
  */
-type Between = (id: string, ask: () => Promise<RecordPage>) => Promise<RecordPage>;
+type Interceptor = (id: string, ask: () => Promise<RecordPage>) => Promise<RecordPage>;
 
-async function readAll(cluster: RunningCluster, between: Between = (_, ask) => ask()) {
+async function readAll(cluster: RunningCluster, intercept: Interceptor = (_, ask) => ask()) {
   const access = accessTo(cluster);
   const ask = (url: string, route: "GET /backup/records", question: Question<typeof route>) => {
     const direct = () => access.ask(url, route, question);
     const id = cluster.nodes.find((node) => node.url === url)?.id ?? "";
-    return question.query?.since ? between(id, direct) : direct();
+    return question.query?.since ? intercept(id, direct) : direct();
   };
   const { members } = await access.members();
   const asker = { ask: ask as Access["ask"], timeoutMs: 500 };
@@ -196,7 +196,7 @@ Deno.test("backup: replicas that differ or fail", async (t) => {
 
     await t.step("a damaged record needs another owner's copy", async () => {
       const damaged = [{ position: positionOf("key-0"), key: null }];
-      const losing = (lacking: string[]): Between => async (id, ask) => {
+      const losing = (lacking: string[]): Interceptor => async (id, ask) => {
         const page = await ask();
         const records = page.records.filter(({ key }) => key !== "key-0" || !lacking.includes(id));
         return { ...page, records, damaged: id === first ? damaged : [] };
@@ -254,7 +254,7 @@ Deno.test("backup: the only copy of a key moves between the reads of two members
      * Returns an interceptor that reads from the member `early` first, then runs `move`, and only
      * then reads from the others.
      */
-    const moving = (early: string, move: () => Promise<void>): Between => {
+    const moving = (early: string, move: () => Promise<void>): Interceptor => {
       const moved = Promise.withResolvers<void>();
       let hasBegun = false;
       return async (id, ask) => {

@@ -95,7 +95,7 @@ Deno.test("merged disks: a restore says what it merged", (t) =>
       await it.run(next, "export");
       await it.stop(...ALL);
       await it.startAll((id) => ({ ...id === "n1" ? it.empty() : monday(id), restored: "two" }));
-      await it.untilWell();
+      await it.untilHealthy();
       rollBack();
       match(await it.run(next, "import"), /^Imported 1 key\..*Left out [1-9]\d* keys/s);
       const whole = await it.admin("import --dry-run --in before-restore.jsonl");
@@ -113,7 +113,7 @@ Deno.test("merged disks: a restore says what it merged", (t) =>
       await it.stop(...ALL);
       tuesday = snapshots(it);
       await it.startAll();
-      await it.untilWell();
+      await it.untilHealthy();
       for (const node of it.nodes.values()) doesNotMatch(node.logged(), /counted as no restore/);
     });
 
@@ -127,7 +127,7 @@ Deno.test("merged disks: a restore says what it merged", (t) =>
       deepEqual(nodes, ["n2"]);
       match(next, /never used.*\n.*restart n2 without --restored/);
       await it.start("n2", { restored: null });
-      await it.untilWell();
+      await it.untilHealthy();
     });
 
     await t.step("so is a used name that comes back, or that meets a later disk", async () => {

@@ -23,10 +23,10 @@ class Backup extends SimulatedSite {
       this.write("delete", keys(`${id}-`, 4));
       this.pass(600);
     }
-    this.goAstray();
+    this.writeAfterSnapshots();
   }
 
-  goAstray() {
+  writeAfterSnapshots() {
     this.write("put", keys("late"));
     this.write("delete", keys("kept", 4));
   }
@@ -156,7 +156,7 @@ Deno.test("snapshots: afterwards every other disk is outdated, with the flag or 
   const site = new Backup();
   const abandoned = site.putBack();
   site.startWith("night");
-  site.goAstray();
+  site.writeAfterSnapshots();
   const firstAttempt = site.putBack();
   site.startWith("night");
   for (const disks of [site.snapshots, abandoned, firstAttempt]) {

@@ -31,7 +31,7 @@ export interface Body {
   readonly result: unknown;
 }
 
-interface Answer {
+interface RestResponse {
   readonly status: number;
   readonly headers: Headers;
   readonly bytes: Uint8Array<ArrayBuffer>;
@@ -40,7 +40,7 @@ interface Answer {
   readonly json: Body;
 }
 
-async function answerOf(response: Response): Promise<Answer> {
+async function readResponse(response: Response): Promise<RestResponse> {
   const bytes = new Uint8Array(await response.arrayBuffer());
   const text = new TextDecoder().decode(bytes);
   const { status, headers } = response;
@@ -70,35 +70,35 @@ export async function put(
   key: string,
   value: BodyInit,
   { context, contentType = "application/octet-stream", query }: PutOptions = {},
-): Promise<Answer> {
+): Promise<RestResponse> {
   const headers: Record<string, string> = { "content-type": contentType };
   if (context !== undefined) headers["x-dynamo-context"] = context;
-  return await answerOf(
+  return await readResponse(
     await fetch(keyUrl(node, key, query), { method: "PUT", body: value, headers }),
   );
 }
 
-export async function get(node: string, key: string, query?: string): Promise<Answer> {
-  return await answerOf(await fetch(keyUrl(node, key, query)));
+export async function get(node: string, key: string, query?: string): Promise<RestResponse> {
+  return await readResponse(await fetch(keyUrl(node, key, query)));
 }
 
-export async function call(url: string, init?: RequestInit): Promise<Answer> {
-  return await answerOf(await fetch(url, init));
+export async function call(url: string, init?: RequestInit): Promise<RestResponse> {
+  return await readResponse(await fetch(url, init));
 }
 
 /** Returns the context in a response's X-Dynamo-Context header, and asserts that there is one. */
-export function contextOf(answer: Answer): string {
+export function contextOf(answer: RestResponse): string {
   const context = answer.headers.get("x-dynamo-context");
   assert.ok(context !== null && context !== "", "the answer must have X-Dynamo-Context");
   return context;
 }
 
 /** Asserts a problem+json answer with this status and a matching message. */
-export function assertProblem(answer: Answer, status: number, says: RegExp): void {
+export function assertProblem(answer: RestResponse, status: number, message: RegExp): void {
   assert.equal(answer.status, status, answer.text);
   assert.match(answer.headers.get("content-type") ?? "", /^application\/problem\+json/);
   const { type, title, status: statusInBody, detail } = answer.json;
   assert.equal(statusInBody, status);
   assert.equal(typeof type, "string");
-  assert.match(`${title}: ${detail}`, says);
+  assert.match(`${title}: ${detail}`, message);
 }

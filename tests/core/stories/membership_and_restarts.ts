@@ -48,7 +48,7 @@ export const MEMBERSHIP_AND_RESTARTS: readonly Story[] = [
       "A coordinator is killed as it stores and sends a write: the others have it, and its own disk may or " +
       "may not. Started again, it draws a new actor for its next write.",
     scenario: { nodes: 3, seed: 4 },
-    tellsStart: true,
+    showsStart: true,
     faults: [{ kind: "kill", atMs: 20.1, node: "n1", downMs: 30, torn: 0 }],
     requests: [
       { atMs: 0, name: "first", node: "n1", request: put("k", "one") },
@@ -265,7 +265,7 @@ export const MEMBERSHIP_AND_RESTARTS: readonly Story[] = [
       { atMs: 60.5, name: "reader", node: "n2", request: get("k") },
       { atMs: 75, name: "later reader", node: "n2", request: get("k") },
     ],
-    tellsStart: true,
+    showsStart: true,
     fromMs: 50,
     untilMs: 77,
   },
@@ -289,7 +289,7 @@ export const MEMBERSHIP_AND_RESTARTS: readonly Story[] = [
       { atMs: 60.5, name: "reader", node: "n2", request: get("k") },
       { atMs: 75, name: "later reader", node: "n2", request: get("k") },
     ],
-    tellsStart: true,
+    showsStart: true,
     fromMs: 50,
     untilMs: 80,
   },

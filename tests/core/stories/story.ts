@@ -27,7 +27,7 @@ export interface Story {
   /** The time at which the transcript begins. Earlier events are left out. */
   readonly fromMs?: number;
   /** True if the transcript also shows how the nodes start. */
-  readonly tellsStart?: true;
+  readonly showsStart?: true;
   readonly untilMs: number;
 }
 
