@@ -26,8 +26,8 @@ async function run(program: string, args: string[], cwd: string): Promise<void> 
 
 if (import.meta.main) {
   if (Deno.args.length > 1) throw new Error("Name at most one other checkout");
-  await using made = new AsyncDisposableStack();
-  const folder = made.adopt(
+  await using cleanUp = new AsyncDisposableStack();
+  const folder = cleanUp.adopt(
     await Deno.makeTempDir(),
     (path) => Deno.remove(path, { recursive: true }),
   );
@@ -40,7 +40,10 @@ if (import.meta.main) {
   for (const [i, checkout] of [own, other].entries()) {
     await bundledNode(checkout);
     const { launchCluster }: Launcher = await import(launcherModule(checkout, "launcher.ts"));
-    const cluster = made.adopt(await launchCluster({ nodes: 3, port: 0 }), (each) => each.close());
+    const cluster = cleanUp.adopt(
+      await launchCluster({ nodes: 3, port: 0 }),
+      (each) => each.close(),
+    );
     const library = await bundle(checkout, "nodes/client/mod.ts", `client-${i}.mjs`);
     sides.push({ library, nodes: cluster.nodes.map(({ url }) => url) });
   }

@@ -8,7 +8,7 @@ import { formatQuartiles, quartilesOf } from "../../cli/bench/quartiles.ts";
 import type { DynamoClient } from "../../lib/client/client.ts";
 
 type Call = (key: string) => Promise<{ readonly outcome: string }>;
-type Way = Record<"put" | "get", Call>;
+type Caller = Record<"put" | "get", Call>;
 
 interface Side {
   readonly library: string;
@@ -21,7 +21,7 @@ const WARM_UP = 60_000;
 const ROUNDS = 9;
 let written = KEYS;
 
-async function libraryWay({ library, nodes }: Side, multiplex: boolean): Promise<Way> {
+async function libraryCaller({ library, nodes }: Side, multiplex: boolean): Promise<Caller> {
   const client: DynamoClient = new (await import(library)).DynamoClient({ nodes, multiplex });
   return { put: (key) => client.put(key, VALUE), get: (key) => client.get(key) };
 }
@@ -30,7 +30,7 @@ async function libraryWay({ library, nodes }: Side, multiplex: boolean): Promise
  * Returns the cheapest possible client, as a baseline: plain `node:http`, with no timeout, which
  * discards the body of each response.
  */
-function plainWay({ nodes }: Side): Way {
+function plainCaller({ nodes }: Side): Caller {
   const agent = new http.Agent({ keepAlive: true });
   const ports = nodes.map((url) => new URL(url).port);
   let turn = 0;
@@ -46,18 +46,18 @@ function plainWay({ nodes }: Side): Way {
 }
 
 async function measure(
-  way: Way,
-  operation: keyof Way,
-  callers: number,
+  caller: Caller,
+  operation: keyof Caller,
+  concurrency: number,
   count: number,
 ): Promise<{ rate: number; cpu: number }> {
   const startedMs = performance.now();
   const usage = process.cpuUsage();
-  await Promise.all(Array.from({ length: callers }, async () => {
+  await Promise.all(Array.from({ length: concurrency }, async () => {
     while (count-- > 0) {
       // Each put writes a new key, and gets read the keys that were written first.
       const index = operation === "put" ? written++ : count % KEYS;
-      const result = await way[operation](`k${index}`);
+      const result = await caller[operation](`k${index}`);
       if (result.outcome !== "ok") throw new Error(JSON.stringify(result));
     }
   }));
@@ -67,36 +67,36 @@ async function measure(
 
 async function compare(
   name: string,
-  ways: readonly [Way, Way],
-  callers: number,
+  pair: readonly [Caller, Caller],
+  concurrency: number,
   figure: "rate" | "cpu",
 ): Promise<void> {
-  const count = callers === 1 ? 300 : 4_000;
+  const count = concurrency === 1 ? 300 : 4_000;
   for (const operation of ["put", "get"] as const) {
     const ratios: number[] = [];
     // The first three rounds warm the client up, and are not measured.
     for (let round = -3; round < ROUNDS; round++) {
-      const first = await measure(ways[0], operation, callers, count);
-      const second = await measure(ways[1], operation, callers, count);
+      const first = await measure(pair[0], operation, concurrency, count);
+      const second = await measure(pair[1], operation, concurrency, count);
       if (round >= 0) ratios.push(first[figure] / second[figure]);
     }
     console.log(
-      `${name}, ${operation}, ${callers} at a time: ${formatQuartiles(quartilesOf(ratios))}`,
+      `${name}, ${operation}, ${concurrency} at a time: ${formatQuartiles(quartilesOf(ratios))}`,
     );
   }
 }
 
 const [ours, theirs]: [Side, Side] = JSON.parse(process.argv[2] as string);
-const batches = await libraryWay(ours, true);
-const other = await libraryWay(theirs, false);
-for (const way of [batches, other]) {
-  for (let i = 0; i < KEYS; i++) await way.put(`k${i}`);
-  await measure(way, "put", 64, WARM_UP);
+const batches = await libraryCaller(ours, true);
+const other = await libraryCaller(theirs, false);
+for (const caller of [batches, other]) {
+  for (let i = 0; i < KEYS; i++) await caller.put(`k${i}`);
+  await measure(caller, "put", 64, WARM_UP);
 }
 await compare("operations a second, multiplex over single calls", [batches, other], 64, "rate");
 await compare(
   "CPU time, single calls over node:http",
-  [await libraryWay(ours, false), plainWay(ours)],
+  [await libraryCaller(ours, false), plainCaller(ours)],
   64,
   "cpu",
 );

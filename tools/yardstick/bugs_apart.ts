@@ -128,4 +128,4 @@ const VERSIONS: readonly Bug[] = [{
   faults: [],
 }];
 
-export const APART: readonly Bug[] = [REQUESTS, RECOVERY, MEMBERSHIP, REPAIR, VERSIONS].flat();
+export const HELD_OUT: readonly Bug[] = [REQUESTS, RECOVERY, MEMBERSHIP, REPAIR, VERSIONS].flat();

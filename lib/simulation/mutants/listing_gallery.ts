@@ -5,7 +5,7 @@ import { type FaultHook, stateless } from "../world/fault_hook.ts";
 import type { Mutant } from "./mutant.ts";
 
 /** The checker and the search that expose every mutant of this file. */
-const FOUND = { caughtBy: "listed-keys", seeds: 400, limits: { style: "aimed" } } as const;
+const SEARCH = { caughtBy: "listed-keys", seeds: 400, limits: { style: "aimed" } } as const;
 
 function alterSlices(alter: (reply: SliceReply) => SliceReply): FaultHook {
   return stateless({
@@ -18,7 +18,7 @@ function alterSlices(alter: (reply: SliceReply) => SliceReply): FaultHook {
 
 export const LISTING_MUTANTS: readonly Mutant[] = [
   {
-    ...FOUND,
+    ...SEARCH,
     name: "listing-without-tombstones",
     about: "a replica leaves its deleted keys out of its part of a listing",
     story:
@@ -30,7 +30,7 @@ export const LISTING_MUTANTS: readonly Mutant[] = [
       })),
   },
   {
-    ...FOUND,
+    ...SEARCH,
     name: "listing-past-short-answer",
     about: "a listing takes a replica's answer for the whole rest of the range",
     story: "The replica had stopped early. The cursor moves past keys that nobody has read.",

@@ -327,14 +327,14 @@ export class StaleCache implements FaultHook {
 
   effects(machine: Machine, effects: Effect[]): readonly Event[] {
     for (const effect of effects) {
-      if (effect.kind === "load") this.loads.set(place(machine, effect.id), effect.key);
+      if (effect.kind === "load") this.loads.set(requestKey(machine, effect.id), effect.key);
     }
     return [];
   }
 
   event(world: World, machine: Machine, event: Event): Event {
     if (event.kind !== "loaded") return event;
-    const load = place(machine, event.id);
+    const load = requestKey(machine, event.id);
     const key = this.loads.get(load);
     this.loads.delete(load);
     const entry = `${machine.id}/${machine.boot}/${key}`;
@@ -354,6 +354,6 @@ export class StaleCache implements FaultHook {
   }
 }
 
-function place({ id, boot }: Machine, request: number): string {
+function requestKey({ id, boot }: Machine, request: number): string {
   return `${id}/${boot}/${request}`;
 }

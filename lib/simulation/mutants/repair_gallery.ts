@@ -23,8 +23,8 @@ import {
 } from "./reaping_mutants.ts";
 import {
   backupBeforeReaping,
+  hintDeliveriesLost,
   hintsAtBound,
-  hintsSentInVain,
   lateCopies,
   missedDeletes,
   oldValueOnItsWay,
@@ -48,7 +48,7 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
       "lacks later writes until an operator runs a repair",
     caughtBy: "no-lost-write",
     seeds: 1,
-    scenario: hintsSentInVain,
+    scenario: hintDeliveriesLost,
     createHook: hintDropped,
   },
   {
@@ -70,7 +70,7 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
       "hints had failed (scylladb#15110, 2023)",
     caughtBy: "no-lost-write",
     seeds: 1,
-    scenario: hintsSentInVain,
+    scenario: hintDeliveriesLost,
     createHook: hintDeletedEarly,
   },
   {

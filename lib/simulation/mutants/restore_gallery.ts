@@ -5,11 +5,11 @@ import type { Mutant } from "./mutant.ts";
 import { alterReplica, whileReplaced } from "./patches.ts";
 
 /** The checker and the search that expose every mutant of this file. */
-const FOUND = { caughtBy: "snapshots-hold", seeds: 150, limits: { style: "snapshots" } } as const;
+const SEARCH = { caughtBy: "snapshots-hold", seeds: 150, limits: { style: "snapshots" } } as const;
 
 export const RESTORE_MUTANTS: readonly Mutant[] = [
   {
-    ...FOUND,
+    ...SEARCH,
     name: "restore-waits-for-most",
     about: "a restore goes on without the last member to come",
     story:
@@ -25,7 +25,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
       }),
   },
   {
-    ...FOUND,
+    ...SEARCH,
     name: "restore-repeats-its-era",
     about: "a restore raises the era by a fixed amount",
     story: "The same snapshots are restored twice, and get the same era. A disk of the first " +
@@ -38,7 +38,7 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
       }),
   },
   {
-    ...FOUND,
+    ...SEARCH,
     name: "snapshots-uncompared",
     about: "a snapshot counts for reads before it was compared with the others",
     story: "The earliest snapshot lacks what the later ones have. Reads return a value, and then " +

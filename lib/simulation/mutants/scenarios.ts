@@ -111,7 +111,7 @@ function putWhileDown(
  * Returns a scenario in which the only owner of some keys is down while they are put. When it is
  * back, the network loses half of all messages, and so some deliveries of hints.
  */
-export function hintsSentInVain(seed: number): Scenario {
+export function hintDeliveriesLost(seed: number): Scenario {
   return putWhileDown("hints are sent in vain", seed, { n: 1 }, [
     { kind: "loss", atMs: 1_500, forMs: 2_000, probability: 0.5 },
   ]);

@@ -75,7 +75,7 @@ export const nodeWalkedTwice = () =>
   });
 
 /** Returns a hook that applies `alter` to each new register that a register writer creates. */
-function alterTurn(
+function alterNewRegister(
   alter: (register: RangeRegister, step: OwnerStep, ring: Ring) => RangeRegister,
 ) {
   return alterReplica(({ parts: { registerWriter } }) => {
@@ -88,20 +88,20 @@ function alterTurn(
 
 /** Mutant: after a transfer, the new register lists neither the sender nor the receiver. */
 export const ownerLost = () =>
-  alterTurn((register, { range, sender }, ring) => {
+  alterNewRegister((register, { range, sender }, ring) => {
     const owners = ring.primaries(range).filter((id) => id !== sender);
     return { ...register, owners };
   });
 
 /** Mutant: the new register lists the receiver twice: in place of the sender, and at the end. */
 export const ownerDoubled = () =>
-  alterTurn((register, { receiver }) =>
+  alterNewRegister((register, { receiver }) =>
     receiver === null ? register : { ...register, owners: [...register.owners, receiver] }
   );
 
 /** Mutant: all owners in the new register get the same slot. */
 export const slotsMixedUp = () =>
-  alterTurn((register) => ({ ...register, slots: register.owners.map(() => 0) }));
+  alterNewRegister((register) => ({ ...register, slots: register.owners.map(() => 0) }));
 
 /**
  * Mutant: the receiver takes a copied range over without waiting for the fence, while the sender

@@ -70,7 +70,7 @@ function printCount(): void {
   if (libc.fork() === 0) libc._exit(0);
 }
 
-async function obey(): Promise<void> {
+async function readCommands(): Promise<void> {
   for await (
     const text of Deno.stdin.readable.pipeThrough(
       new TextDecoderStream("utf-8", { ignoreBOM: true }),
@@ -94,4 +94,4 @@ performance.now = () => nowMs;
 Date.now = () => Math.floor(performance.timeOrigin + nowMs);
 // Reading standard input begins only after `load`, because Deno does not start the program while a
 // preloaded module still waits for something.
-addEventListener("load", obey);
+addEventListener("load", readCommands);

@@ -47,24 +47,24 @@ export class CountedNode {
   async turn(): Promise<void> {
     sendSignal(this.child, "SIGCONT");
     let before: string | null = null;
-    let now = this.rest();
+    let now = this.idleSnapshot();
     while (now === null || now !== before) {
       before = now;
       await new Promise((resolve) => setTimeout(resolve, 1));
-      now = this.rest();
+      now = this.idleSnapshot();
     }
     sendSignal(this.child, "SIGSTOP");
   }
 
   /** Advances the node's clock by `ms`. This takes effect in the node's next turn. */
   pass(ms: number): Promise<void> {
-    return this.tell(`${ms}`);
+    return this.sendLine(`${ms}`);
   }
 
   /** Returns the number of instructions that the node has executed since it started. */
   async count(): Promise<number> {
     const known = countsIn(this.output).length;
-    await this.tell("count");
+    await this.sendLine("count");
     while (countsIn(this.output).length === known) await this.turn();
     return countsIn(this.output)[known] as number;
   }
@@ -75,7 +75,7 @@ export class CountedNode {
     await this.input.abort();
   }
 
-  private tell(line: string): Promise<void> {
+  private sendLine(line: string): Promise<void> {
     return this.input.write(new TextEncoder().encode(`${line}\n`));
   }
 
@@ -89,7 +89,7 @@ export class CountedNode {
    * Returns null if a thread of the node is awake. Otherwise returns the threads' counts of context
    * switches as text: two equal results mean that no thread ran in between.
    */
-  private rest(): string | null {
+  private idleSnapshot(): string | null {
     if (this.hasEnded) throw new Error(`A node has ended:\n${this.output}`);
     const threads = `/proc/${this.child.pid}/task`;
     let switches = "";

@@ -134,7 +134,7 @@ class CountedCluster {
     for (let wave = 0; wave < waves; wave++) {
       const keys = Array.from({ length: load.clients }, (_, i) => `${prefix}-${wave}-${i}`);
       const failures = await this.wave(
-        load.isBatched ? this.together(keys, data) : this.alone(keys, data),
+        load.isBatched ? this.sendBatched(keys, data) : this.sendSingly(keys, data),
       );
       const failure = failures.find((each) => each !== null);
       if (failure !== undefined) throw new Error(`A call to ${operation} failed: ${failure}`);
@@ -184,12 +184,12 @@ class CountedCluster {
     for (const node of this.nodes) await node.turn();
   }
 
-  private alone(keys: readonly string[], data: CallData): Promise<(string | null)[]> {
+  private sendSingly(keys: readonly string[], data: CallData): Promise<(string | null)[]> {
     const next = () => this.clients[this.requests++ % CLIENTS_MAX] as HttpConnection;
     return Promise.all(keys.map((key) => callAlone(next(), key, data)));
   }
 
-  private async together(keys: readonly string[], data: CallData): Promise<(string | null)[]> {
+  private async sendBatched(keys: readonly string[], data: CallData): Promise<(string | null)[]> {
     const failures: (string | null)[] = [];
     await Promise.all(
       this.clients.slice(0, IDS.length).map((client, node) => {
