@@ -16,7 +16,7 @@ import type { NodeService } from "./node_service.ts";
  * How often the node's state is polled. Some changes cause no event, such as a full disk having
  * room again.
  */
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /**
  * A failing disk must work for this long before its recovery is logged, because a nearly full disk
  * alternates between taking and refusing writes.
@@ -54,18 +54,19 @@ const RECOVERY_CAUSES = {
   replaced: "the disk is new or was replaced",
   restored: "the disk is an older copy, or its recovery was interrupted",
 };
-const MEMBER_NEWS: Readonly<Record<MemberStatus, string>> = {
+const MEMBER_TEXTS: Readonly<Record<MemberStatus, string>> = {
   member: "is a member",
   leaving: "is leaving the cluster",
   left: "has left the cluster",
   removed: "was removed from the cluster",
 };
 
-const ASKS = "The node serves nothing until the other owners of its ranges have said whether " +
+const SUSPECT_DISK_ADVICE =
+  "The node serves nothing until the other owners of its ranges have said whether " +
   "they can refill it. If they stay down, start it on a later disk, or move this one aside. If all disks " +
   "are snapshots, start every node with --restored and a new name";
 
-const NOT_MEANT = "If the members are not being restored, start it without the flag";
+const RESTORE_FLAG_ADVICE = "If the members are not being restored, start it without the flag";
 
 type Condition =
   | "storage"
@@ -87,7 +88,7 @@ export class ChangeLog {
    * The last line about each member: the one logged last, or the one that was true at the start.
    */
   private readonly members = new Map<NodeId, string>();
-  private readonly timer = setInterval(() => this.look(), LOOK_MS);
+  private readonly timer = setInterval(() => this.poll(), POLL_MS);
   private storageFailedAt = -Infinity;
   private storageCode = "";
   private crowdedAt = -Infinity;
@@ -97,7 +98,7 @@ export class ChangeLog {
   /**
    * The numbers of lost ranges (`loss`) and of missing disks (`doubt`) that the log has reported.
    */
-  private readonly told = { loss: 0, doubt: 0 };
+  private readonly loggedCounts = { loss: 0, doubt: 0 };
 
   /**
    * Must be created before the node's replica takes its first step, so that no observation is
@@ -105,11 +106,11 @@ export class ChangeLog {
    */
   constructor(private readonly node: NodeService, private readonly log: NodeLog) {
     Deno.unrefTimer(Number(this.timer));
-    this.lookAtMembers(false);
+    this.checkMembers(false);
     node.host.observe((observation) => this.observe(observation));
     node.onMembership(() => {
-      this.lookAtMembers(true);
-      this.lookAtTransfers();
+      this.checkMembers(true);
+      this.checkTransfers();
     });
   }
 
@@ -142,7 +143,7 @@ export class ChangeLog {
         log.warn(`an operator has accepted the loss of ${observation.ranges} ranges`, {
           event: "loss-accepted",
         });
-        return this.lookAtLosses("the loss was accepted");
+        return this.checkLosses("the loss was accepted");
       case "range-taken":
         this.taken.ranges++;
         this.taken.keys += observation.keys;
@@ -161,17 +162,19 @@ export class ChangeLog {
     }
   }
 
-  private look(): void {
+  private poll(): void {
     const { replica, uptimeMs } = this.node;
-    this.lookAtStorage();
-    this.lookAtTransfers();
-    this.lookAtLosses();
-    if (this.lookAtRestore()) return;
+    this.checkStorage();
+    this.checkTransfers();
+    this.checkLosses();
+    if (this.checkRestore()) return;
     const { status, waitingFor } = replica.recovery;
     if (replica.diskSuspicion !== null) {
       // Wait before logging: usually the other owners answer at once, and the restart logs the
       // outcome.
-      if (uptimeMs > UNCONFIRMED_MS) this.begin("outdated", `${replica.diskSuspicion}. ${ASKS}`);
+      if (uptimeMs > UNCONFIRMED_MS) {
+        this.begin("outdated", `${replica.diskSuspicion}. ${SUSPECT_DISK_ADVICE}`);
+      }
     } else if (status === "settled") this.end("unconfirmed", "the disk counts for reads");
     else if (status === "unconfirmed" && uptimeMs > UNCONFIRMED_MS) {
       const peers = waitingFor.join(", ");
@@ -187,7 +190,7 @@ export class ChangeLog {
   }
 
   /** Logs the progress of a restore from snapshots. Returns true while the node waits for one. */
-  private lookAtRestore(): boolean {
+  private checkRestore(): boolean {
     const { diskSuspicion, missedRestore, recovery: { otherSide }, restoring } = this.node.replica;
     if (missedRestore !== null) {
       const message =
@@ -196,7 +199,7 @@ export class ChangeLog {
       this.begin("restore-missed", message, "error");
     }
     if (restoring === null) this.end("restore", "the wait for the restore is over");
-    else this.begin("restore", `${diskSuspicion}. ${NOT_MEANT}`);
+    else this.begin("restore", `${diskSuspicion}. ${RESTORE_FLAG_ADVICE}`);
     if (restoring !== null && otherSide !== undefined) {
       const message = `${otherSideCause(otherSide)}. ${oneSideStep(restoring)}`;
       this.begin("restore-mixed", message, "error");
@@ -209,15 +212,15 @@ export class ChangeLog {
    * one line is logged at the first and another when the count is final. A node cannot know when
    * the others have found all ranges in doubt, so for those it counts the missing disks instead.
    */
-  private lookAtLosses(whyOver?: string): void {
-    const { node: { replica }, told } = this;
+  private checkLosses(whyOver?: string): void {
+    const { node: { replica }, loggedCounts } = this;
     const losses = ownLosses(replica);
     const isFinal = replica.recovery.status === "settled" && replica.ring.steps.length === 0;
     const counts = { loss: losses.lost.starts.length, doubt: losses.missing.length };
     for (const { condition, code, over, why } of LOSSES) {
       const count = counts[condition];
-      const isNews = count > told[condition] && (isFinal || told[condition] === 0);
-      if (isNews || count < told[condition]) told[condition] = count;
+      const isNews = count > loggedCounts[condition] && (isFinal || loggedCounts[condition] === 0);
+      if (isNews || count < loggedCounts[condition]) loggedCounts[condition] = count;
       if (count === 0) this.end(condition, `${over}: ${whyOver ?? why}`);
       if (!isNews) continue;
       if (!this.since.has(condition)) this.since.set(condition, performance.now());
@@ -227,7 +230,7 @@ export class ChangeLog {
     }
   }
 
-  private lookAtStorage(): void {
+  private checkStorage(): void {
     const [failure] = this.node.storageWarnings;
     if (failure !== undefined) {
       this.storageFailedAt = performance.now();
@@ -242,7 +245,7 @@ export class ChangeLog {
   }
 
   private onAccessFailed(reason: string): void {
-    this.lookAtStorage();
+    this.checkStorage();
     // Skip a damaged record, which the store reports itself, and a failure that is already logged.
     if (this.since.has("storage") || reason.includes(" is damaged: ")) return;
     const isNews = performance.now() - this.accessFailedAt > PAUSE_MS;
@@ -250,19 +253,21 @@ export class ChangeLog {
     if (isNews) this.log.warn(`accesses to the disk fail: ${reason}`, { event: "access-failed" });
   }
 
-  private lookAtMembers(isTold: boolean): void {
+  private checkMembers(logsChanges: boolean): void {
     for (const { member: { id, url }, memberStatus } of this.node.membership.entries()) {
       const isMember = memberStatus === "member";
-      const news = `'${id}' ${MEMBER_NEWS[memberStatus]}${isMember ? ` at ${url}` : ""}`;
+      const news = `'${id}' ${MEMBER_TEXTS[memberStatus]}${isMember ? ` at ${url}` : ""}`;
       if (this.members.get(id) === news) continue;
       this.members.set(id, news);
       // This node's own leave or removal is logged by its command, along with what to do next.
       const isOwnEnd = id === this.node.boot.self && !this.node.membership.isActive(id);
-      if (isTold && !isOwnEnd) this.log.info(news, { event: "member", member: id, memberStatus });
+      if (logsChanges && !isOwnEnd) {
+        this.log.info(news, { event: "member", member: id, memberStatus });
+      }
     }
   }
 
-  private lookAtTransfers(): void {
+  private checkTransfers(): void {
     const left = this.node.membership.ring.steps.length;
     if (left > 0) {
       const news = `transfers have begun: ${left} changes of a range's owners are to be made`;

@@ -37,7 +37,7 @@ export type Stepper = Pick<Replica, "step">;
 export const MEMBERSHIP = "membership";
 
 /** Receives the replica's reply to a request of a client, a peer or an administrator. */
-type Answer = (reply: Reply) => void;
+type ReplyCallback = (reply: Reply) => void;
 
 /**
  * The shortest delay of the timer, in milliseconds. Every request has a deadline, so under load one
@@ -82,7 +82,7 @@ export class Host {
   private encoded: EncodedSiblings | null = null;
   private failed = false;
   private lastRequest = 0;
-  private waiting = new IdTable<Answer>();
+  private waiting = new IdTable<ReplyCallback>();
   private readonly listeners = new Set<(observation: Observation) => void>();
   private readonly sink = {
     isWatched: false,
@@ -92,7 +92,7 @@ export class Host {
   private watchers = 0;
   private timer: ReturnType<typeof setTimeout> | undefined;
   /** The `performance.now()` at which the timer should fire; infinite while no timer is set. */
-  private ringsAt = Infinity;
+  private timerDueAtMs = Infinity;
   /** The `performance.now()` at which the node was last in a grace period. */
   private lastInGrace = -Infinity;
   private graceTurnsLeft = 0;
@@ -133,24 +133,24 @@ export class Host {
 
   /** Delivers a client's request; `answer` is called once. */
   client(request: ClientRequest, answer: (reply: ClientReply) => void): void {
-    const id = this.await(answer as Answer);
+    const id = this.addWaiting(answer as ReplyCallback);
     this.deliver({ kind: "client", id, request });
   }
 
   /** Delivers a client's request for a page of keys; `answer` is called once. */
   list(request: ListRequest, answer: (reply: ListReply | ErrorReply) => void): void {
-    this.deliver({ kind: "client", id: this.await(answer as Answer), request });
+    this.deliver({ kind: "client", id: this.addWaiting(answer as ReplyCallback), request });
   }
 
   /** Delivers a call of another node; `answer` is called once. */
   peer(from: NodeId, request: PeerRequest, answer: (reply: PeerReply) => void): void {
-    const id = this.await(answer as Answer);
+    const id = this.addWaiting(answer as ReplyCallback);
     this.deliver({ kind: "peer", id, from, request });
   }
 
   /** Delivers an administrator's request; `answer` is called once. */
   admin(request: AdminRequest, answer: (reply: AdminReply) => void): void {
-    const id = this.await(answer as Answer);
+    const id = this.addWaiting(answer as ReplyCallback);
     this.deliver({ kind: "admin", id, request });
   }
 
@@ -186,7 +186,7 @@ export class Host {
     this.listeners.clear();
   }
 
-  private await(answer: Answer): number {
+  private addWaiting(answer: ReplyCallback): number {
     const id = ++this.lastRequest;
     this.waiting.set(id, answer);
     return id;
@@ -407,16 +407,16 @@ export class Host {
     this.noticePause(now);
     const dueMs = Math.ceil((at - this.now()) / 1_000);
     const waitMs = this.graceTurnsLeft > 0 ? TIMER_MS_MIN : Math.max(TIMER_MS_MIN, dueMs);
-    this.ringsAt = now + waitMs;
+    this.timerDueAtMs = now + waitMs;
     if (waitMs > TIMER_MS_MAX) {
       this.timer = setTimeout(() => this.setTimer(id, at), TIMER_MS_MAX);
-    } else this.timer = setTimeout(() => this.ring(id, at), waitMs);
+    } else this.timer = setTimeout(() => this.onTimerFired(id, at), waitMs);
   }
 
-  private ring(id: number, at: Micros): void {
+  private onTimerFired(id: number, at: Micros): void {
     const now = performance.now();
     this.noticePause(now);
-    this.ringsAt = Infinity;
+    this.timerDueAtMs = Infinity;
     if (this.graceTurnsLeft > 0) {
       this.graceTurnsLeft--;
       this.lastInGrace = now;
@@ -432,7 +432,7 @@ export class Host {
    * too time to answer.
    */
   private noticePause(now: number): void {
-    if (now - this.ringsAt <= PAUSE_MS) return;
+    if (now - this.timerDueAtMs <= PAUSE_MS) return;
     if (this.graceTurnsLeft === 0) {
       if (now - this.lastInGrace <= GRACES_APART_MS) return;
       this.graceTurnsLeft = GRACE_TURNS;

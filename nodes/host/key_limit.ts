@@ -33,7 +33,7 @@ export class KeyLimit {
    * The last threshold that was logged, as a share of the limit: 0 (none), the warning share, 1, or
    * the store's own higher limit.
    */
-  private toldShare = 0;
+  private loggedShare = 0;
 
   constructor(
     readonly keysMax: number,
@@ -58,15 +58,15 @@ export class KeyLimit {
   /** Logs each change of the key count's state: near the limit, at it, full, or back to normal. */
   watch(): void {
     const share = this.node.store.count() / this.keysMax;
-    if (this.toldShare > 0 && share < WARNING_SHARE - 0.1) {
-      this.toldShare = 0;
+    if (this.loggedShare > 0 && share < WARNING_SHARE - 0.1) {
+      this.loggedShare = 0;
       this.log?.info("the node has room for new keys again", { event: "key-limit-ended" });
     }
     if (share < WARNING_SHARE) return;
     const marks = [recordsMaxFor(this.keysMax) / this.keysMax, 1, WARNING_SHARE];
     const reached = marks.find((mark) => share >= mark) ?? 0;
-    if (reached <= this.toldShare) return;
-    this.toldShare = reached;
+    if (reached <= this.loggedShare) return;
+    this.loggedShare = reached;
     for (const { text } of this.warnings) this.log?.warn(text, { event: "key-limit-began" });
   }
 

@@ -101,7 +101,7 @@ export class KvGate {
    * The access that this node reports to its peers. An undecided founder on its first disk reports
    * `open`, because founders must not wait for each other. A node on a replaced disk must wait.
    */
-  get told(): KvAccess {
+  get reportedAccess(): KvAccess {
     const { access, node: { initialConfig: { members }, boot: { self, dataId } } } = this;
     const isFirstDisk = members.some((each) =>
       each.id === self && (each.dataId ?? dataId) === dataId
@@ -120,15 +120,15 @@ export class KvGate {
       this.options.log?.error(text, { event: "withheld", peer });
       this.onWithheld();
     }
-    this.settle();
+    this.decideAndSave();
   }
 
   /**
    * Asks the members whose answer is still needed. Resolves when they have all been asked, or as
    * soon as the node's access is decided.
    */
-  async look(): Promise<void> {
-    this.settle();
+  async poll(): Promise<void> {
+    this.decideAndSave();
     if (!this.isProvisional) return;
     const { peerIds, uptimeMs } = this.node;
     const due = peerIds.filter((id) =>
@@ -147,7 +147,7 @@ export class KvGate {
     return [...this.answers.values()].includes(access);
   }
 
-  private settle(): void {
+  private decideAndSave(): void {
     const { store, peerIds } = this.node;
     const isAgreed = peerIds.every((id) => this.answers.has(id)) &&
       (this.hasHeard("open") || !this.hasHeard("withheld"));

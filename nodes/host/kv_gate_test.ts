@@ -51,15 +51,15 @@ Deno.test("gate: a founder serves at once, and only disks of the founding vouch 
   equal(gate.access, "open");
   gate.hear("n2", "token");
   equal(gate.access, "withheld");
-  deepEqual(["new", null, "first"].map((listed) => gateOf({ listed }).gate.told), [
+  deepEqual(["new", null, "first"].map((listed) => gateOf({ listed }).gate.reportedAccess), [
     "open",
     "open",
     "undecided",
   ]);
   const beside = gateOf({ listed: "new" }).gate;
   beside.hear("n2", "withheld");
-  equal(beside.told, "undecided");
-  equal(gateOf({ listed: "new", stored: "withheld" }).gate.told, "withheld");
+  equal(beside.reportedAccess, "undecided");
+  equal(gateOf({ listed: "new", stored: "withheld" }).gate.reportedAccess, "withheld");
 });
 
 Deno.test("gate: a decision that the disk has refused is stored later", async () => {
@@ -69,6 +69,6 @@ Deno.test("gate: a decision that the disk has refused is stored later", async ()
   await Promise.resolve();
   deepEqual([gate.access, disk.stored], ["withheld", "undecided"]);
   disk.fails = false;
-  await gate.look();
+  await gate.poll();
   equal(disk.stored, "withheld");
 });

@@ -124,7 +124,7 @@ interface IdentifiedNode {
   readonly self: { readonly url: string };
   readonly memberStatus: MemberStatus | null;
   readonly store: { readonly condition?: DiskCondition | undefined; count(): number };
-  readonly gate: { readonly told: string };
+  readonly gate: { readonly reportedAccess: string };
   readonly joinAttributes: {
     readonly weight?: number | undefined;
     readonly zone?: string | undefined;
@@ -160,7 +160,7 @@ export function openMethodsOf(service: IdentifiedNode): OpenMethods {
         clusterIds: clusterIdsOf(service.initialConfig, service.replica.durableMembership),
         neverComplete: service.replica.recovery.neverComplete,
         zoneRule: service.initialConfig.ring.zoneRule,
-        kvAccess: service.gate.told,
+        kvAccess: service.gate.reportedAccess,
       };
       return withDeprecatedFields(answer);
     },

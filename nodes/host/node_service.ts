@@ -43,7 +43,7 @@ import { TransferWatch } from "./transfer_watch.ts";
  */
 const TIMEOUT_FACTOR_MAX = 2;
 /** How often the node polls its readiness, transfers, restore and token gate, in milliseconds. */
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 export class NodeService {
   readonly initialConfig: InitialClusterConfig;
@@ -356,16 +356,16 @@ export class NodeService {
     this.host.start();
     const timer = setInterval(() => {
       if (isRestoring) check();
-      this.transfers.look();
-      this.restores.look().catch(this.options.onDefect);
-      this.readiness.look().catch(this.options.onDefect);
-      if (this.replica.isReady) this.gate.look().catch(this.options.onDefect);
-    }, LOOK_MS);
+      this.transfers.poll();
+      this.restores.poll().catch(this.options.onDefect);
+      this.readiness.poll().catch(this.options.onDefect);
+      if (this.replica.isReady) this.gate.poll().catch(this.options.onDefect);
+    }, POLL_MS);
     Deno.unrefTimer(Number(timer));
     this.closers.push({ close: () => clearInterval(timer) });
     check();
     await promise;
-    if (this.gate.access === "undecided") await this.gate.look();
+    if (this.gate.access === "undecided") await this.gate.poll();
   }
 
   /** Serves a client's request; `answer` is called once. */

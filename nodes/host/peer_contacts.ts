@@ -34,7 +34,7 @@ interface OwnNode {
    * without a token would expose every key.
    */
   readonly requiresToken: boolean;
-  readonly gate: Pick<KvGate, "told" | "hear">;
+  readonly gate: Pick<KvGate, "reportedAccess" | "hear">;
   readonly tokens: { readonly keys: readonly string[]; learn(keys: unknown): void };
   readonly isRestored: boolean;
   readonly uptimeMs: number;
@@ -122,7 +122,7 @@ export class PeerContacts implements Handshake {
   introduction(): Introduction {
     const { clusterIds, self: { url }, initialConfig: { ring: { zoneRule } }, tokens } = this.node;
     const { settings } = this;
-    const kvAccess = this.node.gate.told;
+    const kvAccess = this.node.gate.reportedAccess;
     return {
       clusterIds,
       url,
@@ -140,13 +140,13 @@ export class PeerContacts implements Handshake {
   }
 
   onCaller(envelope: Envelope & Introduction): string | null {
-    const refusal = this.judge(envelope);
+    const refusal = this.checkCluster(envelope);
     if (refusal !== null) this.onStranger(envelope);
     return refusal ?? this.whyTooOld(envelope);
   }
 
   onCallee(envelope: Envelope & Introduction): string | null {
-    const refusal = this.judge(envelope) ?? this.whyTooOld(envelope);
+    const refusal = this.checkCluster(envelope) ?? this.whyTooOld(envelope);
     if (refusal !== null) return refusal;
     this.wasAccepted = true;
     this.onReached(envelope.sender);
@@ -192,7 +192,7 @@ export class PeerContacts implements Handshake {
   }
 
   observe(observation: Observation): void {
-    if (observation.type === "node-up") this.onHeardOf(observation.peer);
+    if (observation.type === "node-up") this.onBelievedUp(observation.peer);
     else if (observation.type === "node-down") {
       const contact = this.contactOf(observation.peer);
       contact.isDown = true;
@@ -200,7 +200,7 @@ export class PeerContacts implements Handshake {
       if (observation.cause === "silent" || observation.cause === "unanswered") {
         contact.failure ??= describeDownCause(observation.cause, null);
       }
-      this.tellFailure(observation.peer);
+      this.logFailure(observation.peer);
     } else if (observation.type === "call-failed" && observation.reason !== ADDRESS_CHANGED) {
       const { to, reason } = observation;
       const kind = refusalIn(reason);
@@ -216,7 +216,7 @@ export class PeerContacts implements Handshake {
     const contact = this.contactOf(peer);
     contact.failure = reason;
     contact.failingSinceMs ??= this.node.uptimeMs;
-    this.tellFailure(peer);
+    this.logFailure(peer);
   }
 
   /**
@@ -299,7 +299,7 @@ export class PeerContacts implements Handshake {
     return [...warn("claimed", this.claim), ...ofPeers, ...ofStrangers];
   }
 
-  private judge(envelope: Envelope & Introduction): string | null {
+  private checkCluster(envelope: Envelope & Introduction): string | null {
     const { cluster, clusterIds, sender, settings, sealKeys } = envelope;
     const { clusterIds: own, config, self } = this.node;
     if (cluster !== config.cluster || isOtherFounding(own, clusterIds)) {
@@ -362,7 +362,7 @@ export class PeerContacts implements Handshake {
    * Records that a peer is up. The peer may still be unreachable from this node, so its logged
    * failures stay until it answers a call.
    */
-  private onHeardOf(peer: NodeId): void {
+  private onBelievedUp(peer: NodeId): void {
     const contact = this.contactOf(peer);
     contact.isDown = false;
     contact.failure = null;
@@ -386,7 +386,7 @@ export class PeerContacts implements Handshake {
    * Logs that a peer cannot be reached, once for each cause. A single late answer is not logged:
    * the peer must be believed down, refuse calls, or keep failing.
    */
-  private tellFailure(peer: NodeId): void {
+  private logFailure(peer: NodeId): void {
     const contact = this.contactOf(peer);
     const { failure, failingSinceMs, isDown, logged } = contact;
     const keepsFailing = failingSinceMs !== null &&

@@ -12,7 +12,7 @@ function contactsOfN1(uptimeMs = 60_000, ring = {}) {
     config: clusterConfig(),
     initialConfig: { ring },
     requiresToken: true,
-    gate: { told: "token", hear: () => {} },
+    gate: { reportedAccess: "token", hear: () => {} },
     tokens: { keys: [], learn: () => {} },
     uptimeMs,
     clusterIds: ["first"],
@@ -49,7 +49,7 @@ Deno.test("a silent peer is reached again when it answers, not when it is heard 
   deepEqual(lines.slice(1), ["'n2' is reached again"]);
 });
 
-Deno.test("a peer whose heartbeats cease is told of, and causes that take turns once each", () => {
+Deno.test("a peer whose heartbeats cease is logged, and causes that take turns once each", () => {
   const { contacts, lines } = contactsOfN1();
   contacts.observe({ type: "node-down", peer: "n2", cause: "silent", phi: 9 });
   for (const reason of ["no route", "no answer in time", "no route"]) {
@@ -58,7 +58,7 @@ Deno.test("a peer whose heartbeats cease is told of, and causes that take turns 
   deepEqual(lines.map((line) => line.split(": ")[1]), ["no heartbeat", "no route"]);
 });
 
-Deno.test("the slow step of a connection is told of, although the replica has given up", () => {
+Deno.test("the slow step of a connection is logged, although the replica has given up", () => {
   const { contacts, lines } = contactsOfN1();
   contacts.observe({ type: "node-down", peer: "n2", cause: "silent", phi: 9 });
   const reason = `${STILL_CONNECTING}name lookup`;
@@ -69,7 +69,7 @@ Deno.test("the slow step of a connection is told of, although the replica has gi
   deepEqual(lines.slice(1), [`'n2' cannot be reached at http://b: ${reason}`]);
 });
 
-Deno.test("a peer that counts as up is told of once all calls to it keep failing", () => {
+Deno.test("a peer that counts as up is logged once all calls to it keep failing", () => {
   const { node, contacts, lines } = contactsOfN1();
   const failLater = () => {
     node.uptimeMs += 10_000;

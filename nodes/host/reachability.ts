@@ -49,7 +49,7 @@ export class Reachability {
    */
   failures: readonly Failure[] = [];
   private calls = 0;
-  private callsAtLastLook = 0;
+  private callsAtLastPoll = 0;
   /** This node's uptime at which it next asks peers to call back; infinite while it is asking. */
   private askAtMs = 0;
   private rounds = 0;
@@ -80,11 +80,11 @@ export class Reachability {
   /**
    * Asks a few of the peers that are up to call this node back, if no peer has called for a while.
    */
-  async look(peersUp: () => readonly NodeId[]): Promise<void> {
+  async poll(peersUp: () => readonly NodeId[]): Promise<void> {
     const { calls, node } = this;
     if (this.askAtMs === Infinity) return;
-    if (calls > this.callsAtLastLook) this.askAtMs = node.uptimeMs + SILENCE_MS;
-    this.callsAtLastLook = calls;
+    if (calls > this.callsAtLastPoll) this.askAtMs = node.uptimeMs + SILENCE_MS;
+    this.callsAtLastPoll = calls;
     if (node.uptimeMs < this.askAtMs) return;
     this.askAtMs = Infinity;
     const up = peersUp();

@@ -109,9 +109,9 @@ export class Readiness {
    * Must be called often. Records a passing quorum check even if nobody requests `/ready`, and
    * checks whether peers can reach the node.
    */
-  look(): Promise<void> {
+  poll(): Promise<void> {
     this.hasHadQuorum ||= this.quorum === null;
-    return this.node.reachability.look(() => this.peersToCall);
+    return this.node.reachability.poll(() => this.peersToCall);
   }
 
   private get peersUp(): NodeId[] {

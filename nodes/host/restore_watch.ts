@@ -63,8 +63,8 @@ export class RestoreWatch {
   private reusedAtMs: number | undefined;
   /** The node's uptime at which it next records its run on the disk; infinite during that write. */
   private recordAtMs = 0;
-  private toldTimeline = 0;
-  private readonly toldCodes = new Set<string>();
+  private loggedTimeline = 0;
+  private readonly loggedCodes = new Set<string>();
 
   /**
    * Must be created before the node's replica takes its first step, so that no observation is
@@ -91,7 +91,7 @@ export class RestoreWatch {
     // cause, which then says nothing about the disk's age.
     if (condition !== SETTLED || membership?.replaced !== undefined) return;
     host.observe((seen) => {
-      if (seen.type === "recovering" && seen.cause === ROLLED_BACK) this.onOlderDisk();
+      if (seen.type === "recovering" && seen.cause === ROLLED_BACK) this.onRolledBack();
     });
   }
 
@@ -99,7 +99,7 @@ export class RestoreWatch {
    * Records that the node was rolled back: its peers have shown that it started on an older copy of
    * its disk.
    */
-  onOlderDisk(): void {
+  onRolledBack(): void {
     if (this.node.boot.restored !== undefined) this.reusedAtMs = Date.now();
   }
 
@@ -118,8 +118,8 @@ export class RestoreWatch {
     return [...apartWarnings(report, config, nowMs), ...isReused ? [reuseWarning(restored)] : []];
   }
 
-  async look(): Promise<void> {
-    this.tell();
+  async poll(): Promise<void> {
+    this.logChanges();
     if (this.node.uptimeMs >= this.recordAtMs) await this.record();
   }
 
@@ -128,19 +128,19 @@ export class RestoreWatch {
     await waitAtMost(STOP_MS, this.record());
   }
 
-  private tell(): void {
-    const { log, toldCodes, node: { boot, replica } } = this;
+  private logChanges(): void {
+    const { log, loggedCodes, node: { boot, replica } } = this;
     const { timeline } = replica.membership;
     if (timeline === 0 || replica.restoring !== null) return;
-    const report = timeline === this.toldTimeline ? undefined : this.report;
-    this.toldTimeline = timeline;
+    const report = timeline === this.loggedTimeline ? undefined : this.report;
+    this.loggedTimeline = timeline;
     if (report !== undefined) {
       const isNew = timeline !== timelineOf(boot.membership?.state);
       const level = isNew && !isChecked(report) ? "warn" : "info";
       log?.[level](accountOf(report).join(" "), { event: "restored" });
     }
-    for (const { code, text } of this.warnings.filter(({ code }) => !toldCodes.has(code))) {
-      toldCodes.add(code);
+    for (const { code, text } of this.warnings.filter(({ code }) => !loggedCodes.has(code))) {
+      loggedCodes.add(code);
       const event = code === "restore-apart" ? code : "restore-name-used";
       const at = event === "restore-apart" ? this.report?.at : undefined;
       const step = restoreAgain((words) => `'${commandLine(`admin ${words}`)}'`, at);

@@ -28,7 +28,7 @@ function watched(restored?: string, lastRun: Partial<LastRun> | null = null) {
   const recordedAt: number[] = [];
   const watch = new RestoreWatch(node);
   const lookAt = async (...uptimesMs: number[]) => {
-    for (node.uptimeMs of uptimesMs) await watch.look();
+    for (node.uptimeMs of uptimesMs) await watch.poll();
     return recordedAt.splice(0);
   };
   return { node, watch, lookAt };

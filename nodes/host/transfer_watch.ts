@@ -27,7 +27,7 @@ export class TransferWatch {
   constructor(private readonly node: OwnNode) {}
 
   /** Records whether this node's transfers have made progress. Must be called often. */
-  look(): void {
+  poll(): void {
     const { replica, uptimeMs } = this.node;
     const stepsLeft = this.ownSteps.length;
     const progress = stepsLeft === 0 ? null : `${stepsLeft}  ${keysAndRanges(replica)}`;
@@ -42,7 +42,7 @@ export class TransferWatch {
   }
 
   get warnings(): Warning[] {
-    this.look();
+    this.poll();
     const { replica, config, uptimeMs, boot: { self } } = this.node;
     const stalledMs = uptimeMs - this.last.atMs;
     if (stalledMs < Math.max(STALL_MS_MIN, STALL_TIMEOUTS * config.timeoutMs)) return [];

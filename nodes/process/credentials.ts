@@ -46,8 +46,8 @@ export function readCredentials(files: Files, old?: Credentials): Credentials {
     "DYNAMO_KV_TOKEN",
   );
   if (old !== undefined) {
-    refuseCut("--secret-file", [secret, secondSecret], [old.secret, old.secondSecret]);
-    refuseCut("--kv-token-file", [kvToken, secondKvToken], [old.kvToken, old.secondKvToken]);
+    refuseTruncated("--secret-file", [secret, secondSecret], [old.secret, old.secondSecret]);
+    refuseTruncated("--kv-token-file", [kvToken, secondKvToken], [old.kvToken, old.secondKvToken]);
   }
   const ca = files.ca === undefined ? undefined : readFlagFile("--ca", files.ca);
   // A node may start with an empty `--ca` file. But a file that becomes empty later is probably
@@ -60,7 +60,7 @@ export function readCredentials(files: Files, old?: Credentials): Credentials {
  * Throws if the last value read is only the beginning of a value in use. The file is then probably
  * still being written.
  */
-function refuseCut(flag: string, read: (string | null)[], inUse: (string | null)[]): void {
+function refuseTruncated(flag: string, read: (string | null)[], inUse: (string | null)[]): void {
   const last = read.findLast((value) => value !== null);
   if (!last || inUse.includes(last) || !inUse.some((value) => value?.startsWith(last))) return;
   throw new ConfigError(`${flag} seems half written: it ends within a value that is in use`);

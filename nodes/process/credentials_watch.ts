@@ -22,7 +22,7 @@ import { changesBetween, type Credentials, logReading, readCredentials } from ".
  */
 const NOTICE_SHARE = 1 / 3;
 const NOTICE_MS_MAX = 30 * 86_400_000;
-const LOOK_AGAIN_MS = 1_000;
+const CHECK_AGAIN_MS = 1_000;
 const VERSION_1 = "is of X.509 version 1. Under Deno before 2.9.10, a false server can show a " +
   "copy of it without having its key, and get the secret and the token";
 
@@ -49,7 +49,7 @@ export class CredentialsWatch {
     this.certificates = certificatesInUse(credentials);
     this.logWarnings();
     if (flags.cert === undefined && flags.ca === undefined) return;
-    Deno.unrefTimer(setInterval(() => this.logWarnings(), LOOK_AGAIN_MS));
+    Deno.unrefTimer(setInterval(() => this.logWarnings(), CHECK_AGAIN_MS));
   }
 
   get warnings(): Warning[] {

@@ -128,8 +128,8 @@ export function foundAmong(
       throw new ConfigError(`Cannot ask '${id}' of --peers at ${url}: ${answer.reason}`);
     }
     const candidate = id === own.id ? own : answer?.candidate;
-    const told = candidate ?? answer?.undecided;
-    if (isListed && told !== undefined) requireAgreement(own, told, { id, url });
+    const described = candidate ?? answer?.undecided;
+    if (isListed && described !== undefined) requireAgreement(own, described, { id, url });
     if (candidate === undefined) {
       silent.set(id, `'${id}' at ${url} (${answer?.reason ?? "no answer"})`);
       return [];

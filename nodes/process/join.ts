@@ -52,7 +52,7 @@ export async function admitThroughAny(
 ): Promise<boolean> {
   const { service } = node;
   const { self } = service.boot;
-  const said = new Set<string>();
+  const logged = new Set<string>();
   while (service.memberStatus === null) {
     const views = await Promise.all(service.members.map(async ({ id, url }) => {
       const answer = await askCluster(url, { secret: service.secret, ca: service.ca });
@@ -63,9 +63,9 @@ export async function admitThroughAny(
     if (views.some(({ view }) => view?.isGone(self))) return false;
     const member = views.find(({ id, view }) => view?.entry(id)?.memberStatus === "member");
     if (member === undefined) {
-      if (!said.has("silence")) options.log.info("waiting for a member that can admit this node");
-      said.add("silence");
-    } else if (await admit(node, { ...options, join: member.url, via: `'${member.id}'` }, said)) {
+      if (!logged.has("silence")) options.log.info("waiting for a member that can admit this node");
+      logged.add("silence");
+    } else if (await admit(node, { ...options, join: member.url, via: `'${member.id}'` }, logged)) {
       return true;
     }
     await pause();
@@ -81,7 +81,7 @@ export async function admitThroughAny(
 export async function admit(
   node: RunningNode,
   options: JoinOptions,
-  said?: Set<string>,
+  logged?: Set<string>,
 ): Promise<boolean> {
   const { service } = node;
   const { log } = options;
@@ -89,9 +89,9 @@ export async function admit(
   const membership = untilMember(service);
   let warning: ReturnType<typeof setTimeout> | undefined;
   try {
-    const topics = said ?? new Set<string>();
+    const topics = logged ?? new Set<string>();
     while (!await planAndCommit(node, options, topics)) {
-      if (said !== undefined) return false;
+      if (logged !== undefined) return false;
       await pause();
     }
     warning = setTimeout(() => {
@@ -122,15 +122,15 @@ function pause(): Promise<void> {
 async function planAndCommit(
   { service }: RunningNode,
   { join, via = `--join ${join}`, joinAttributes, log }: JoinOptions,
-  said: Set<string>,
+  logged: Set<string>,
 ): Promise<boolean> {
   // Read the credentials for each attempt, because a reload may have changed them.
   const { secret, ca } = service;
   const id = service.boot.self;
   const fields = { url: service.self.url, ...joinAttributes };
   const isNew = (topic: string): boolean => {
-    if (said.has(topic)) return false;
-    said.add(topic);
+    if (logged.has(topic)) return false;
+    logged.add(topic);
     return true;
   };
   let isServerWrong = false;
@@ -162,7 +162,7 @@ async function planAndCommit(
     if (!(error instanceof NodeError)) throw error;
     // An earlier commit took effect, but its answer was lost.
     if (error.message.endsWith(`is a member already, at ${fields.url}`)) return true;
-    const cause = isServerWrong ? null : passingCause(error);
+    const cause = isServerWrong ? null : temporaryCause(error);
     if (cause === null) throw joinError(error, id, via);
     if (error.status !== null && await hasGone(join, secret, ca)) {
       throw new JoinError(`Cannot join through ${via}: that node is no longer a member`);
@@ -175,7 +175,7 @@ async function planAndCommit(
 /**
  * Returns the temporary reason why the member cannot admit a node; null if waiting will not help.
  */
-function passingCause(error: NodeError): string | null {
+function temporaryCause(error: NodeError): string | null {
   const { status, code, message } = error;
   if (status === null) return code === "invalid" ? null : "does not answer";
   // A node forgets its plans when it restarts, and when many newer ones are made.

@@ -21,11 +21,11 @@ interface TestCluster {
   /** Returns the directory and the arguments to start a node that joins through n1. */
   joinArgs(id: string, ...more: readonly string[]): Promise<[directory: string, args: string[]]>;
   /** Sends a membership request to a node; default: n1. */
-  order(path: string, body?: unknown, node?: string): Promise<Answer>;
+  order(path: string, body?: unknown, node?: string): Promise<HttpAnswer>;
   transfers(node: string): Promise<TransfersState>;
 }
 
-interface Answer {
+interface HttpAnswer {
   readonly status: number;
   readonly json: Readonly<Record<string, never>> & {
     readonly type: string;
@@ -55,7 +55,7 @@ async function withCluster(
     const first = cluster.node("n1").url;
     const secret = (await Deno.readTextFile(secretFile)).trim();
     const headers = { authorization: `Bearer ${secret}` };
-    const ask = async (url: string, init: RequestInit): Promise<Answer> => {
+    const ask = async (url: string, init: RequestInit): Promise<HttpAnswer> => {
       const response = await fetch(url, { ...init, headers });
       return { status: response.status, json: await response.json() };
     };

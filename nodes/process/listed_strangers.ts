@@ -11,7 +11,7 @@ import { askCluster } from "./ask_peers.ts";
 import { belongsTo } from "./cluster_choice.ts";
 import type { DiskMemory } from "./disk_memory.ts";
 
-const LOOK_AGAIN_MS = 2_000;
+const ASK_AGAIN_MS = 2_000;
 
 export class ListedStrangers {
   warnings: readonly Warning[] = [];
@@ -32,17 +32,17 @@ export class ListedStrangers {
       );
       const { secret, ca } = service;
       const answers = await Promise.all(unknown.map(({ url }) => askCluster(url, { secret, ca })));
-      const told = this.warnings.map(({ text }) => text);
+      const logged = this.warnings.map(({ text }) => text);
       this.warnings = answers.filter((each) => each.kind === "cluster" && !belongsTo(disk, each))
         .map(({ url }) => ({
           code: "other-cluster",
           text: `${url} of --peers is a node of another cluster`,
         }));
       for (const { text } of this.warnings) {
-        if (!told.includes(text)) log.warn(text, { event: "stranger" });
+        if (!logged.includes(text)) log.warn(text, { event: "stranger" });
       }
       if (unknown.length === 0) return;
-      await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
+      await new Promise((resolve) => setTimeout(resolve, ASK_AGAIN_MS));
     }
   }
 }

@@ -130,8 +130,8 @@ async function explainListen(error: unknown, host: string, port: number): Promis
   }
   // Any error but a denied permission may be temporary: an address or a name may be missing only
   // until the network is up.
-  const mayPass = !(error instanceof Deno.errors.PermissionDenied || code === "EACCES");
-  return new StartError(`Cannot listen on ${host}:${port}: ${message}`, mayPass);
+  const isTemporary = !(error instanceof Deno.errors.PermissionDenied || code === "EACCES");
+  return new StartError(`Cannot listen on ${host}:${port}: ${message}`, isTemporary);
 }
 
 /**

@@ -42,7 +42,7 @@ export interface NodeOptions extends Credentials {
 }
 
 /** The inputs that differ for each boot of the node within one process. */
-interface Life {
+interface BootInputs {
   readonly store: RecordStore;
   readonly setup: NodeSetup;
   readonly log: NodeLog;
@@ -74,10 +74,10 @@ export interface RunningNode {
  */
 export async function startNode(
   options: NodeOptions,
-  life: Life,
+  boot: BootInputs,
   beforeServing: () => Promise<void>,
 ): Promise<RunningNode> {
-  const { store, setup: { self, remembered }, log, warnings, certificates, onStranger } = life;
+  const { store, setup: { self, remembered }, log, warnings, certificates, onStranger } = boot;
   const { host, port } = remembered.lastStart.address;
   const tokens = await loadTokens(store, options.secret);
   const service = new NodeService({
@@ -89,8 +89,8 @@ export async function startNode(
     tokens,
     warnings,
     contacts: { log, onStranger },
-    gate: { stored: remembered.kvGate, isFounder: life.setup.role === "founder", log },
-    hasMoved: life.setup.formerUrl !== null,
+    gate: { stored: remembered.kvGate, isFounder: boot.setup.role === "founder", log },
+    hasMoved: boot.setup.formerUrl !== null,
   });
   const onError = (error: unknown, requestId?: string) => {
     const fields = { event: "defect", ...requestId !== undefined && { requestId } } as const;
@@ -123,7 +123,7 @@ export async function startNode(
   };
   useCredentials(options);
   await keepKeys(store, tokens, (message) => log.warn(message));
-  life.onService(service);
+  boot.onService(service);
   const changes = new ChangeLog(service, log);
   const settled = service.start();
   answer = rest.fetch;

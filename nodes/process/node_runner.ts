@@ -51,7 +51,7 @@ interface RunnerOptions extends NodeOptions {
 }
 
 /** The time between two checks for peers that `--peers` lists at a new address. */
-const LOOK_AGAIN_MS = 2_000;
+const MOVED_PEERS_POLL_MS = 2_000;
 /** The minimum time between two checks of the same caller's claim on this node. */
 const CHECK_AGAIN_MS = 1_000;
 
@@ -99,7 +99,7 @@ export class NodeRunner {
     onSlowConnections((message) => this.log.info(message, { event: "slow-connection" }));
     this.starting = this.credentials.requireHandshake()
       .then(() => untilHostResolves(this.flags, log))
-      .then(() => this.live({}))
+      .then(() => this.boot({}))
       .catch(onFailed);
   }
 
@@ -132,7 +132,7 @@ export class NodeRunner {
     return this.flags.id ?? this.knownPeers.read().id ?? ID_DEFAULT;
   }
 
-  private async live({ claim, moved, outdated }: Findings): Promise<void> {
+  private async boot({ claim, moved, outdated }: Findings): Promise<void> {
     const opened = await openNodeStore({
       kv: this.options.kv,
       keysMax: this.options.keysMax,
@@ -171,7 +171,7 @@ export class NodeRunner {
         certificates: () => this.credentials.certificates,
         onStranger: (url) => this.checkClaim(url, { ...disk, ...setup.remembered }),
         onService: (service) => {
-          if (outdated !== undefined && claim === undefined) service.restores.onOlderDisk();
+          if (outdated !== undefined && claim === undefined) service.restores.onRolledBack();
           this.watch(service, setup);
         },
       }, () => remember(store, disk, setup.remembered));
@@ -227,7 +227,7 @@ export class NodeRunner {
       if (moved.length === 0) return;
       const answers = await Promise.all(moved.map(({ url }) => askCluster(url, this.options)));
       // Wait first: a peer that can still call this node will announce its new address by itself.
-      await pause(LOOK_AGAIN_MS);
+      await pause(MOVED_PEERS_POLL_MS);
       const found = moved.find(({ id, url }, i) => {
         const answer = answers[i];
         if (answer?.kind !== "cluster" || !belongsTo(disk, answer)) return false;
@@ -347,7 +347,7 @@ export class NodeRunner {
       const found = findings();
       this.log.warn(`'${service.boot.self}' starts again: ${why}`);
       this.flags = { ...this.flags, port: Number(new URL(node.url).port) || this.flags.port };
-      await this.live(found);
+      await this.boot(found);
     }).catch(this.options.onFailed);
   }
 }

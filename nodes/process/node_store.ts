@@ -117,7 +117,7 @@ async function requireRefill(
   damage: string,
 ): Promise<void> {
   const deadline = performance.now() + REFILL_WAIT_MS;
-  let isTold = false;
+  let isLogged = false;
   for (let why = await whyNoRefill(); why !== null; why = await whyNoRefill()) {
     if (why.isFinal || performance.now() > deadline) {
       throw new StartError(
@@ -127,10 +127,10 @@ async function requireRefill(
         !why.isFinal,
       );
     }
-    if (!isTold) {
+    if (!isLogged) {
       log.info(`${kv} is damaged: waiting for peers that can refill it, as ${why.reason}`);
     }
-    isTold = true;
+    isLogged = true;
     await new Promise((resolve) => setTimeout(resolve, ASK_AGAIN_MS));
   }
 }

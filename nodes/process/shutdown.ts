@@ -56,13 +56,13 @@ const FINISH_MS = 3_000;
  */
 const DRAIN_MS = 5_000;
 /** The node assumes that a load balancer watches it if `/ready` was requested within this time. */
-const POLL_MS_MAX = 60_000;
+const READY_POLL_MS_MAX = 60_000;
 /**
  * The time for the last messages to be sent. A put is answered after W acknowledgements, when its
  * other copies and the answers to peers may still be queued.
  */
 const FLUSH_MS = 20;
-const LOOK_MS = 10;
+const POLL_MS = 10;
 
 interface NodeParts {
   readonly service: NodeService;
@@ -85,14 +85,14 @@ export class Shutdown {
    * `/ready`.
    */
   drain(ms: number | undefined): Promise<void> {
-    return this.draining ??= this.serveOn(ms);
+    return this.draining ??= this.keepServing(ms);
   }
 
-  private async serveOn(ms: number | undefined): Promise<void> {
+  private async keepServing(ms: number | undefined): Promise<void> {
     const { service, requests, log } = this.node;
     service.drain();
     requests.endKeepAlive();
-    ms ??= performance.now() - service.polledAtMs < POLL_MS_MAX ? DRAIN_MS : 0;
+    ms ??= performance.now() - service.polledAtMs < READY_POLL_MS_MAX ? DRAIN_MS : 0;
     if (ms === 0) return;
     log.info(`/ready is off, and the node stops in ${ms} ms`);
     await pause(ms);
@@ -114,7 +114,7 @@ export class Shutdown {
     const finishedAtMs = performance.now() + FINISH_MS;
     const endMs = pace === "planned" ? Math.max(finishedAtMs, idleExpiredAtMs) : finishedAtMs;
     const waitWhile = async (holds: () => boolean): Promise<void> => {
-      while (holds() && performance.now() < endMs) await pause(LOOK_MS);
+      while (holds() && performance.now() < endMs) await pause(POLL_MS);
     };
 
     service.stopAccepting();

@@ -6,7 +6,7 @@ import type { StorageError } from "../storage/storage.ts";
 export class StartError extends Error {
   override name = "StartError";
 
-  /** `mayPass` is true if the same command line may work later, as when a port is taken. */
+  /** `isTemporary` is true if the same command line may work later, as when a port is taken. */
   constructor(message: string, readonly mayPass: boolean = false) {
     super(message);
   }

@@ -68,7 +68,7 @@ export class StartInquiry {
     const wasJoined = hasJoined === true && id === likelyId && urls.length > 0;
     const forPeers = `waiting for a peer of '${likelyId}' to answer, as its store is empty. To ` +
       `found a new cluster instead, delete ${knownPeers.path} and start again`;
-    const told = new Set<string>();
+    const logged = new Set<string>();
     while (true) {
       const facts = await this.gatherFacts(disk, findings, waiting);
       let decision = decideStart(facts);
@@ -103,8 +103,8 @@ export class StartInquiry {
         waiting.candidate = candidateOf(this.runner.flags, likelyId, disk.dataId);
       }
       const { reason, topic = reason } = decision;
-      if (!told.has(topic)) this.runner.log.info(reason);
-      told.add(topic);
+      if (!logged.has(topic)) this.runner.log.info(reason);
+      logged.add(topic);
       await pause(ASK_AGAIN_MS);
     }
   }

@@ -158,13 +158,13 @@ export class KvStorage implements RecordStore {
   }
 
   get failure(): string | null {
-    const gone = this.upkeep.files?.gone;
+    const gone = this.upkeep.files?.gonePath;
     if (gone) return `${gone} was deleted or replaced, so its data ends with this process`;
     return this.parts.connection?.failure ?? this.#writer.failure;
   }
 
   get isGone(): boolean {
-    return Boolean(this.upkeep.files?.gone);
+    return Boolean(this.upkeep.files?.gonePath);
   }
 
   get refusesNewKeys(): boolean {
@@ -309,7 +309,7 @@ export class KvStorage implements RecordStore {
     if (this.#closed) return;
     this.#closed = true;
     this.upkeep.stop();
-    this.#documents.removeLeftSets();
+    this.#documents.removePendingSets();
     await this.#writer.close();
     try {
       this.parts.kv.close();
@@ -339,7 +339,7 @@ export class KvStorage implements RecordStore {
     return {
       bytes,
       mutations,
-      isOrdinary: record !== null && !this.#leadsToSpace(address, record, hints, characters),
+      isOrdinary: record !== null && !this.#freesSpace(address, record, hints, characters),
       stage: (batch) => {
         changed = this.#hints.changeFor(address, record, hints, batch);
         if (changed !== NO_CHANGE) this.#hints.stage(batch, address, key, changed);
@@ -362,7 +362,7 @@ export class KvStorage implements RecordStore {
    * That holds if all its siblings are tombstones. It also holds if the record has a tombstone or
    * loses a hint, and does not grow.
    */
-  #leadsToSpace(at: Address, { siblings }: StoredRecord, hints: HintChange, size: number): boolean {
+  #freesSpace(at: Address, { siblings }: StoredRecord, hints: HintChange, size: number): boolean {
     if (siblings.every(({ value }) => value === null)) return true;
     const isEnd = siblings.some(({ value }) => value === null) || (hints.remove?.length ?? 0) > 0;
     // `size` counts values in base64, but the disk holds large values as raw bytes.

@@ -54,7 +54,7 @@ export class StoreUpkeep {
   /** The writer's number of commits at the end of the last round. */
   #commitsSeen = 0;
   /** The writer's number of commits when a quiet store last found no space worth freeing. */
-  #commitsAtLook = -1;
+  #commitsAtSpaceCheck = -1;
   readonly files: FileWatch | null;
 
   /** `space` is null for a database that is remote or in memory. */
@@ -77,8 +77,8 @@ export class StoreUpkeep {
   }
 
   async round(): Promise<void> {
-    this.files?.look();
-    if (this.files?.gone) return;
+    this.files?.check();
+    if (this.files?.gonePath) return;
     const { writer } = this.documents;
     const activity = writer.commits - this.#commitsSeen < QUIET_COMMITS ? "quiet" : "busy";
     this.space?.measure();
@@ -87,9 +87,9 @@ export class StoreUpkeep {
       // After a failure, make an empty commit, because only a commit shows that the disk works
       // again.
       if (writer.hasFailed) await this.#commit(0);
-      await this.documents.removeLeftSets();
+      await this.documents.removePendingSets();
       await this.#compact(urgency);
-      if (this.space !== null) await this.#giveBack(this.space, urgency);
+      if (this.space !== null) await this.#shrinkFile(this.space, urgency);
     } catch (error) {
       // The writer has recorded the failure, and the next round tries again.
       if (!(error instanceof StorageError)) throw error;
@@ -113,17 +113,17 @@ export class StoreUpkeep {
     await this.#commit(0);
   }
 
-  async #giveBack(space: DiskSpace, urgency: Urgency): Promise<void> {
+  async #shrinkFile(space: DiskSpace, urgency: Urgency): Promise<void> {
     const { commits } = this.documents.writer;
-    if (urgency === "quiet" && commits === this.#commitsAtLook) return;
+    if (urgency === "quiet" && commits === this.#commitsAtSpaceCheck) return;
     // Queue an empty write first. It fails if the store has closed, which must leave its file
     // alone.
     await this.#write({});
     const { freeBytes, bytes } = space.returnable();
     let hasMore = freeBytes > FREE_KEPT[urgency](bytes);
-    if (urgency === "quiet" && !hasMore) this.#commitsAtLook = commits;
+    if (urgency === "quiet" && !hasMore) this.#commitsAtSpaceCheck = commits;
     // `committed` runs before the next commit begins, so the file never shrinks during a commit.
-    while (hasMore) await this.#write({ committed: () => hasMore = space.giveBack() });
+    while (hasMore) await this.#write({ committed: () => hasMore = space.shrinkFile() });
   }
 
   /** Makes a commit that changes no record, and compacts `compactedBytes` of the log. */
@@ -137,8 +137,10 @@ export class StoreUpkeep {
    * its path.
    */
   #write(parts: Partial<Write>): Promise<void> {
-    this.files?.look();
-    if (this.files?.gone) return Promise.reject(new StorageError("read-only", "The file is gone"));
+    this.files?.check();
+    if (this.files?.gonePath) {
+      return Promise.reject(new StorageError("read-only", "The file is gone"));
+    }
     return this.documents.writer.submit(UPKEEP, { bytes: 0, mutations: 0, stage() {}, ...parts });
   }
 }

@@ -96,7 +96,7 @@ export class KvDocuments {
   /** The manifest of each large value that was written or read, by the value's `owner`. */
   readonly #stored = new WeakMap<object, Manifest>();
   /** The unreferenced chunk sets that still have to be removed from the disk. */
-  readonly #left: ChunkSet[] = [];
+  readonly #toRemove: ChunkSet[] = [];
 
   constructor(readonly table: KvTable, readonly writer: KvWriter) {}
 
@@ -202,8 +202,8 @@ export class KvDocuments {
   }
 
   /** Removes the chunk sets that were replaced, and retries the removals that failed. */
-  async removeLeftSets(): Promise<void> {
-    await Promise.all(this.#left.splice(0).map((set) => this.#remove(set)));
+  async removePendingSets(): Promise<void> {
+    await Promise.all(this.#toRemove.splice(0).map((set) => this.#remove(set)));
   }
 
   /**
@@ -236,7 +236,7 @@ export class KvDocuments {
       return this.writer.submit(address, last);
     }
     // The removal of replaced sets shares this write's commit, and so costs no fsync of its own.
-    this.removeLeftSets();
+    this.removePendingSets();
     this.#writing.set(address, (this.#writing.get(address) ?? 0) + 1);
     const end = () => {
       const writing = (this.#writing.get(address) ?? 0) - 1;
@@ -255,7 +255,7 @@ export class KvDocuments {
       get mutations() {
         return last.mutations + durableSets().length + sets.length + created.sets.length;
       },
-      stage: (batch, isWhole) => {
+      stage: (batch, hasWholeSequence) => {
         const before = batch.sets.get(address) ?? durableSets();
         assert(
           sets.every(({ id }) => [...before, ...created.sets].some((set) => set.id === id)),
@@ -265,15 +265,15 @@ export class KvDocuments {
         batch.sets.set(address, sets);
         for (const set of removed) listUnreferenced(batch, set);
         // Sets that were begun in an earlier commit were listed as unreferenced until now.
-        if (!isWhole) {
+        if (!hasWholeSequence) {
           for (const { id } of created.sets) batch.set(unreferencedSetAddress(id), null);
         }
-        last.stage(batch, isWhole);
+        last.stage(batch, hasWholeSequence);
       },
       committed: (isLate) => {
         if (sets.length > 0) this.#sets.set(address, sets);
         else this.#sets.delete(address);
-        this.#left.push(...removed);
+        this.#toRemove.push(...removed);
         last.committed?.(isLate);
         end();
       },
@@ -310,7 +310,7 @@ export class KvDocuments {
     const listing = unreferencedSetAddress(set.id);
     return this.writer.submit(listing, ...chunks, deletion(listing, 1))
       .catch(() => {
-        this.#left.push(set);
+        this.#toRemove.push(set);
       });
   }
 
@@ -375,9 +375,9 @@ function addChunks(content: Uint8Array, created: NewChunks): Manifest {
     created.writes.push({
       bytes: chunk.length,
       mutations: number === 0 ? 2 : 1,
-      stage: (batch, isWhole) => {
-        if (!isWhole) created.isBegun = true;
-        if (!isWhole && number === 0) listUnreferenced(batch, set);
+      stage: (batch, hasWholeSequence) => {
+        if (!hasWholeSequence) created.isBegun = true;
+        if (!hasWholeSequence && number === 0) listUnreferenced(batch, set);
         batch.set(chunkAddress(set.id, number), chunk);
       },
     })

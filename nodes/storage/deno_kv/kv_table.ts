@@ -177,13 +177,13 @@ export class KvTable {
    */
   async settle(): Promise<void> {
     const commit = this.#indeterminate;
-    if (commit === null || await this.#look(commit) !== "open") return;
+    if (commit === null || await this.#readOutcome(commit) !== "open") return;
     const fence = this.reader.kv.atomic();
     commit.fenceId ??= newId();
     this.#mark(fence, commit.fenceId, this.records.extent);
     const outcome = await outcomeOf(fence);
     if (typeof outcome === "string") this.#settled(commit, false, outcome);
-    else if (outcome.code !== "io" || await this.#look(commit) === "open") throw outcome;
+    else if (outcome.code !== "io" || await this.#readOutcome(commit) === "open") throw outcome;
   }
 
   async #commit(changes: readonly Change[], compactedBytesMin: number): Promise<void> {
@@ -225,7 +225,7 @@ export class KvTable {
     // The commit may have happened despite the error. For example, KV Connect's client retries a
     // request whose answer was lost, and the service refuses the retry because the mark has
     // changed.
-    if (await this.#look(commit) !== "happened") throw outcome;
+    if (await this.#readOutcome(commit) !== "happened") throw outcome;
   }
 
   /**
@@ -241,7 +241,7 @@ export class KvTable {
    * Reads the commit mark to learn the commit's outcome; "open" means that it can still happen.
    * Throws if the disk does not answer, or if another process has written the mark.
    */
-  async #look(commit: Commit): Promise<"happened" | "fenced" | "open"> {
+  async #readOutcome(commit: Commit): Promise<"happened" | "fenced" | "open"> {
     const { value, versionstamp } = await this.reader.kv.get(MARK_KEY).catch((error) => {
       throw storageErrorOf(error);
     });

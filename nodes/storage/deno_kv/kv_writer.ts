@@ -85,7 +85,7 @@ export interface Write {
    * the same batch. `hasWholeSequence` is true if the batch contains every write of this write's
    * sequence. The writer calls `stage` again if it retries the batch on a full disk.
    */
-  stage(batch: Batch, isWhole: boolean): void;
+  stage(batch: Batch, hasWholeSequence: boolean): void;
   /**
    * Called when the batch is durable, in the order of the writes, before any of their promises
    * resolves. `isLate` is true if the write was rejected, and later turned out to be durable.
@@ -258,12 +258,12 @@ export class KvWriter {
     isIndeterminate: boolean,
   ): void {
     const sequences = taken.map(({ sequence }) => sequence);
-    const entitled = failure.code === "full" && !isIndeterminate
+    const mayUseReserve = failure.code === "full" && !isIndeterminate
       ? sequences.filter((sequence) => !isOrdinary(sequence))
       : [];
-    const isVital = entitled.some(({ address }) => address[0] === "m");
-    const isRepeated = entitled.length > 0 && this.space?.makeRoom(this.#attempts++, isVital);
-    const repeated = new Set(isRepeated ? entitled : []);
+    const isVital = mayUseReserve.some(({ address }) => address[0] === "m");
+    const isRepeated = mayUseReserve.length > 0 && this.space?.makeRoom(this.#attempts++, isVital);
+    const repeated = new Set(isRepeated ? mayUseReserve : []);
     if (!isRepeated) this.#attempts = 0;
     if (isRepeated && repeated.size === taken.length) return;
     for (const { sequence, writes } of taken) {
@@ -349,7 +349,7 @@ export class KvWriter {
       }
       taken.push({ sequence, writes });
     };
-    const passed: WriteSequence[] = [];
+    const skipped: WriteSequence[] = [];
     const held = new Set<Address>();
     // If the oldest write is larger than half a commit, skip the pass over the small sequences.
     // Otherwise they could keep it waiting forever.
@@ -361,15 +361,15 @@ export class KvWriter {
       if (isAll && (held.size === 0 || !held.has(sequence.address))) take(sequence, count);
       else {
         held.add(sequence.address);
-        passed.push(sequence);
+        skipped.push(sequence);
         // Stop after this many skipped sequences, so that a long queue does not slow each commit.
-        if (passed.length === MUTATIONS_MAX) break;
+        if (skipped.length === MUTATIONS_MAX) break;
       }
     }
     // The second half goes to the oldest sequences that are left, even if they fit only in part.
     room.bytes += half.bytes;
     room.mutations += half.mutations;
-    for (const sequence of taken.length === 0 ? this.#queue : passed) {
+    for (const sequence of taken.length === 0 ? this.#queue : skipped) {
       const count = Math.max(countThatFit(sequence, room), taken.length === 0 ? 1 : 0);
       if (count > 0) take(sequence, count);
       if (sequence.done + count < sequence.writes.length) break;

@@ -155,7 +155,7 @@ export class DiskSpace {
    * Returns some free pages to the file system. The result is true if it is worth calling again.
    * Must not be called during a commit.
    */
-  giveBack(): boolean {
+  shrinkFile(): boolean {
     const outcome = vacuumSome(this.path, this.#reserveMax / 8);
     // The file only shrinks in a checkpoint.
     this.#checkpoint();

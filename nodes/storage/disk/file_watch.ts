@@ -6,7 +6,7 @@ export class FileWatch {
   /**
    * The path whose file was deleted or replaced, as of the last check; null if all files are there.
    */
-  gone: string | null = null;
+  gonePath: string | null = null;
   readonly #identities: ReadonlyMap<string, string | undefined>;
 
   /**
@@ -18,10 +18,10 @@ export class FileWatch {
     );
   }
 
-  look(): void {
+  check(): void {
     const isOther = ([path, own]: [string, string | undefined]) =>
       own !== undefined && (identityOf(path) ?? own) !== own;
-    this.gone = [...this.#identities].find(isOther)?.[0] ?? null;
+    this.gonePath = [...this.#identities].find(isOther)?.[0] ?? null;
   }
 }
 

@@ -158,7 +158,7 @@ export class RecordLog {
     pages.forEach(({ number, size, heads }, i) => {
       for (let head = 0; head < headCount(heads); head++) {
         const address = addressIn(heads, head);
-        this.#enter(address, sizeIn(heads, head), placeIn(number, head));
+        this.#updateIndex(address, sizeIn(heads, head), placeIn(number, head));
         if (notable.size > 0) notable.delete(address);
       }
       this.#addCost(number, size, heads);
@@ -356,7 +356,7 @@ export class RecordLog {
 
   #add({ number, bytes, changes }: Page, sound = true): void {
     changes.forEach(([address, frame], head) =>
-      this.#enter(address, frame?.length ?? 0, placeIn(number, head))
+      this.#updateIndex(address, frame?.length ?? 0, placeIn(number, head))
     );
     if (sound) this.#pages.cache.add(number, bytes);
     this.#addCost(number, bytes.length, bytes);
@@ -365,7 +365,7 @@ export class RecordLog {
   }
 
   /** Updates the record's entry in the index. A size of 0 removes the entry. */
-  #enter(address: Address, size: number, place: number): void {
+  #updateIndex(address: Address, size: number, place: number): void {
     if (size === 0) this.#index.delete(address);
     else this.#index.set(address, size, place);
   }
