@@ -133,12 +133,12 @@ async function mutate(flags: Flags, stop: AbortController): Promise<Result[]> {
     fail(`--below must hold code to break: '${flags.below}' has none`, EXIT_REFUSED);
   }
   const tests = [...await testsBelow(items(flags.tests)), "tests/core/transcripts_test.ts"];
-  const orders = { tests, fuzzSeeds: flags.fuzzSeeds };
+  const options = { tests, fuzzSeeds: flags.fuzzSeeds };
   const caughtBy = new Map<Candidate, string | null>();
   const sandbox = await Sandbox.create();
   const queue = [...sample.entries()];
   const work = async () => {
-    const examination = new Examination(sandbox.root, orders, stop.signal);
+    const examination = new Examination(sandbox.root, options, stop.signal);
     try {
       for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
         const [id, candidate] = next;
@@ -152,7 +152,7 @@ async function mutate(flags: Flags, stop: AbortController): Promise<Result[]> {
   };
   try {
     await writeSwitched(sandbox, sample);
-    await whole(Array.from({ length: flags.workers }, work), stop);
+    await allOrAbort(Array.from({ length: flags.workers }, work), stop);
     for (const { file, text } of sample) await sandbox.write(file, text);
     for (const [candidate, check] of caughtBy) {
       if (check !== null || await hasRightTypes(sandbox, candidate, stop.signal)) continue;
@@ -194,7 +194,7 @@ function resultOf({ file, text, mutation }: Candidate, caughtBy: string | null):
  * Waits for all workers. The first error aborts the other workers, and is thrown at the end. Errors
  * after an abort are ignored.
  */
-async function whole(works: readonly Promise<void>[], stop: AbortController): Promise<void> {
+async function allOrAbort(works: readonly Promise<void>[], stop: AbortController): Promise<void> {
   let cause: unknown = null;
   await Promise.all(works.map((work) =>
     work.catch((error) => {

@@ -11,7 +11,7 @@ const SHARES = 8;
  * free ports.
  */
 const FIRST_CLAIM_PORT = 11_992;
-const LOOK_AGAIN_MS = 1_000;
+const RETRY_MS = 1_000;
 
 interface PortShare extends Disposable {
   /** The environment variables that restrict a program to the ports of this share. */
@@ -39,13 +39,13 @@ export function tryPortShare(firstClaimPort: number = FIRST_CLAIM_PORT): PortSha
  * false.
  */
 export async function claimPortShare(isWanted: () => boolean): Promise<PortShare | null> {
-  for (let looks = 0; isWanted(); looks++) {
+  for (let attempts = 0; isWanted(); attempts++) {
     const share = tryPortShare();
     if (share !== null) return share;
-    if (looks === 0) {
+    if (attempts === 0) {
       console.error("Other runs of the tests have all ports: waiting for one to end");
     }
-    await delay(LOOK_AGAIN_MS);
+    await delay(RETRY_MS);
   }
   return null;
 }

@@ -34,7 +34,7 @@ const CLICKS: readonly (readonly [button: string | null, frames: number])[] = [
 
 const docs = (file: string) => join(PROJECT, "docs", file);
 
-async function film(page: Page, url: string, folder: string): Promise<void> {
+async function recordAnimation(page: Page, url: string, folder: string): Promise<void> {
   // The page's clock advances only from frame to frame, so the recording is smooth on any machine.
   await page.clock.install({ time: 0 });
   await page.clock.pauseAt(1_000);
@@ -74,7 +74,7 @@ async function timeMachine(page: Page, url: string): Promise<void> {
   await page.screenshot({ path: docs("time-machine.png") });
 }
 
-async function cockpit(page: Page, url: string): Promise<void> {
+async function clusterPage(page: Page, url: string): Promise<void> {
   await page.goto(`${url}/clusters/demo`);
   await page.waitForSelector("#island[data-live]", { state: "attached" });
   await page.fill(".key-form [name=key]", "cart");
@@ -105,9 +105,9 @@ const browser = await launchBrowser();
 const folder = await Deno.makeTempDir();
 try {
   const still = { viewport: VIEWPORT, reducedMotion: "reduce" } as const;
-  await film(await browser.newPage({ viewport: VIEWPORT }), dashboard.url, folder);
+  await recordAnimation(await browser.newPage({ viewport: VIEWPORT }), dashboard.url, folder);
   await timeMachine(await browser.newPage(still), dashboard.url);
-  await cockpit(await browser.newPage(still), dashboard.url);
+  await clusterPage(await browser.newPage(still), dashboard.url);
   await workbench(await browser.newPage({ viewport: { width: 1366, height: 768 } }), dashboard.url);
 } finally {
   await browser.close();

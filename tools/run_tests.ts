@@ -36,7 +36,7 @@ import {
   type Counts,
   countsOf,
   isTest,
-  joined,
+  moduleImporting,
   nameOf,
   NOT_SOURCE,
   pathsIn,
@@ -113,7 +113,7 @@ async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> 
   for (let batch = queue.shift(); batch !== undefined && !isStopped; batch = queue.shift()) {
     const pipes = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
     const heap = isComputing ? [LARGE_YOUNG_GENERATION] : [];
-    await Deno.writeTextFile(module, joined(batch) + codeToSaveCpuTime(cpuFile));
+    await Deno.writeTextFile(module, moduleImporting(batch) + codeToSaveCpuTime(cpuFile));
     const startMs = performance.now();
     const child = startTests([...heap, "--config=deno.json", module], { env, ...pipes });
     if (isComputing) lowerPriority(child.pid);

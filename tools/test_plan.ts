@@ -82,7 +82,7 @@ function rankOf([file = ""]: Batch): number {
  * Returns the source of a module that imports all of the batch's files. If they were passed
  * separately, Deno would give each its own isolate, and compile the product again for each.
  */
-export function joined(batch: Batch): string {
+export function moduleImporting(batch: Batch): string {
   return batch.map((file) => `import ${JSON.stringify(pathToFileURL(join(PROJECT, file)))};\n`)
     .join("");
 }

@@ -51,7 +51,7 @@ export async function attach(
   for (const { message } of failures) warn(message);
   const { initialConfig, state } = first.view;
   const membership = membershipIn(first.view, "");
-  const detours = new Map<NodeId, string>();
+  const urlOverrides = new Map<NodeId, string>();
   for (const { url, identity, view } of contacts) {
     const difference = initialConfigDifference(initialConfig, state, identity);
     if (difference !== null) {
@@ -64,11 +64,13 @@ export async function attach(
     const own = membership.entry(identity.id)?.member.url ?? url;
     if (own === url) continue;
     const status = await statusAt(client, own);
-    if (status instanceof ClusterError || status.id !== identity.id) detours.set(identity.id, url);
+    if (status instanceof ClusterError || status.id !== identity.id) {
+      urlOverrides.set(identity.id, url);
+    }
   }
   const warnings = contacts.some(({ lacksToken }) => lacksToken) ? [NO_TOKEN] : [];
   const view = { initialConfig, state: membership.state() };
-  return new AttachedCluster(view, credentials, detours, warnings);
+  return new AttachedCluster(view, credentials, urlOverrides, warnings);
 }
 
 async function contactAt(

@@ -42,7 +42,7 @@ export class AttachedCluster implements WatchedCluster {
     private readonly view: ClusterView,
     private readonly credentials: Credentials,
     /** URLs to use in place of the members' own, such as forwarded ports, by node id. */
-    private readonly detours: ReadonlyMap<NodeId, string>,
+    private readonly urlOverrides: ReadonlyMap<NodeId, string>,
     private readonly lastingWarnings: readonly string[],
   ) {
     this.#membership = membershipIn(view, "");
@@ -53,7 +53,7 @@ export class AttachedCluster implements WatchedCluster {
 
   get members(): readonly NodeAddress[] {
     return this.#membership.entries().filter(({ member }) => this.#membership.isActive(member.id))
-      .map(({ member: { id, url } }) => ({ id, url: this.detours.get(id) ?? url }));
+      .map(({ member: { id, url } }) => ({ id, url: this.urlOverrides.get(id) ?? url }));
   }
 
   get warnings(): readonly string[] {

@@ -42,7 +42,7 @@ export class ClusterRecorder {
     for (const node of nodes) if (!node.isLaunched) this.#markAnswering(node);
     const running = nodes.filter(({ state }) => state === "running");
     const [rates, divergentKeys] = await Promise.all([
-      this.#rates.look(running),
+      this.#rates.poll(running),
       this.#divergence.look(running.map(({ url }) => url)),
     ]);
     const hints = running.reduce((sum, { status }) => sum + hintsHeld(status?.hints ?? {}), 0);

@@ -355,7 +355,7 @@ export class LiveCluster {
     const launched = (this.cluster?.nodes ?? []).filter((node) => node.state === "running");
     const nodes = [...launched, ...this.#startedByHand()];
     const ringVersions = await Promise.all(nodes.map((node) => this.#askNode(node)));
-    const updates = await this.#lookAtMoves(nodes, ringVersions);
+    const updates = await this.#pollMoves(nodes, ringVersions);
     this.#followNodes();
     this.#send({ event: "nodes", data: this.#nodes() });
     for (const message of updates) this.#send(message);
@@ -384,13 +384,13 @@ export class LiveCluster {
     }
   }
 
-  async #lookAtMoves(
+  async #pollMoves(
     nodes: readonly NodeAddress[],
     ringVersions: readonly (string | null)[],
   ): Promise<LiveMessage[]> {
     if (this.#moves === null) return [];
     const { ring, transfers } = this.#moves;
-    const updates = await this.#moves.look(nodes, ringVersions);
+    const updates = await this.#moves.poll(nodes, ringVersions);
     this.#recorder?.markRing(ring, this.#moves.ring);
     this.#recorder?.markTransfers(transfers, this.#moves.transfers);
     const before = JSON.stringify(this.examined?.shown ?? NOT_EXAMINED);

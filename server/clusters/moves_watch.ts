@@ -38,7 +38,7 @@ export class MovesWatch {
    * Fetches the ring and the transfers if they may have changed, and returns a message for each
    * change. `versions` has the ring version of each of the running `nodes`.
    */
-  async look(
+  async poll(
     nodes: readonly NodeAddress[],
     versions: readonly (string | null)[],
   ): Promise<LiveMessage[]> {

@@ -42,7 +42,7 @@ function fixture() {
 
 Deno.test("without membership changes, no node is asked for its ring", async () => {
   const { cluster, nodes, watch, initialVersion } = fixture();
-  assert.deepEqual(await watch.look(cluster.nodes, [initialVersion, null, initialVersion]), []);
+  assert.deepEqual(await watch.poll(cluster.nodes, [initialVersion, null, initialVersion]), []);
   assert.deepEqual(nodes.asked, []);
 });
 
@@ -54,14 +54,14 @@ Deno.test("the most advanced ring wins, never an older one", async () => {
   ]]);
   nodes.answer = (request) => Response.json(rings.get(new URL(request.url).port));
   cluster.left = 3;
-  const updates = await watch.look(cluster.nodes, ["b", "c", initialVersion]);
+  const updates = await watch.poll(cluster.nodes, ["b", "c", initialVersion]);
   assert.deepEqual(updates.map(({ event }) => event), ["ring", "transfers"]);
   assert.deepEqual(watch.ring.segments?.[5]?.owners, ["n9"]);
   assert.deepEqual(watch.ring.members.map(({ id }) => id), ["n1", "n2", "n3"]);
   assert.deepEqual(watch.transfers, { left: 3, most: 3, leaving: [] });
 
   cluster.left = 1;
-  await watch.look(cluster.nodes, ["b", "c", null]);
+  await watch.poll(cluster.nodes, ["b", "c", null]);
   assert.deepEqual(watch.ring.segments?.[5]?.owners, ["n9"]);
   assert.deepEqual(watch.transfers, { left: 1, most: 3, leaving: [] });
 });
@@ -70,12 +70,12 @@ Deno.test("it asks for transfers until none are left", async () => {
   const { cluster, nodes, watch, ring } = fixture();
   nodes.answer = () => Response.json(answerOf(ring, "b", [4]));
   cluster.left = 2;
-  await watch.look(cluster.nodes, ["b", "b", "b"]);
+  await watch.poll(cluster.nodes, ["b", "b", "b"]);
   cluster.left = 0;
-  const updates = await watch.look(cluster.nodes, ["b", "b", "b"]);
+  const updates = await watch.poll(cluster.nodes, ["b", "b", "b"]);
   assert.deepEqual(updates, [{ event: "transfers", data: { left: 0, most: 0, leaving: [] } }]);
   const asked = nodes.asked.length;
-  assert.deepEqual(await watch.look(cluster.nodes, ["b", "b", "b"]), []);
+  assert.deepEqual(await watch.poll(cluster.nodes, ["b", "b", "b"]), []);
   assert.equal(nodes.asked.length, asked);
 });
 
@@ -85,6 +85,6 @@ Deno.test("nodes that do not answer or refuse change nothing", async () => {
     if (new URL(request.url).port === "20001") throw new TypeError("connection refused");
     return new Response("busy", { status: 503 });
   };
-  assert.deepEqual(await watch.look(cluster.nodes, ["b", "c", null]), []);
+  assert.deepEqual(await watch.poll(cluster.nodes, ["b", "c", null]), []);
   assert.equal(watch.ring, ring);
 });

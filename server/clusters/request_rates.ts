@@ -16,7 +16,7 @@ import {
 const TIMEOUT_MS = 900;
 
 /** The request counts of one node's process at one poll. */
-interface Look {
+interface PolledCounts {
   readonly pid: number | null;
   readonly atMs: number;
   readonly served: LatencyCounts;
@@ -26,7 +26,7 @@ interface Look {
 type Rates = Pick<Sample, "opsPerSecond" | "failedPerSecond" | "p50Ms" | "p99Ms">;
 
 export class RequestRates {
-  readonly #last = new Map<string, Look>();
+  readonly #last = new Map<string, PolledCounts>();
 
   constructor(private readonly client: ClusterClient) {}
 
@@ -34,7 +34,7 @@ export class RequestRates {
    * Polls the running nodes, and returns the rates since the last poll. A process that is new or
    * does not answer is left out until its next poll.
    */
-  async look(nodes: readonly NodeView[]): Promise<Rates> {
+  async poll(nodes: readonly NodeView[]): Promise<Rates> {
     const served = latencyCounts();
     let opsPerSecond = 0;
     let failedPerSecond = 0;
@@ -61,7 +61,7 @@ export class RequestRates {
     };
   }
 
-  async #ask({ url, pid }: NodeView): Promise<Look> {
+  async #ask({ url, pid }: NodeView): Promise<PolledCounts> {
     const answer = await this.client.ask(url, "GET /latencies", { timeoutMs: TIMEOUT_MS });
     const served = latencyCounts();
     for (const [upToMs, count] of answer.served) served[bucketOf(upToMs ?? Infinity)] = count;

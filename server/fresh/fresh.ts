@@ -45,9 +45,11 @@ export function page<Data>(data: Data, options: PageOptions = {}): PageResponse<
   return { data, ...options };
 }
 
-type Answer<Data> = Response | PageResponse<Data>;
+type HandlerResult<Data> = Response | PageResponse<Data>;
 
-export type HandlerFn<Data, State> = (ctx: Context<State>) => Answer<Data> | Promise<Answer<Data>>;
+export type HandlerFn<Data, State> = (
+  ctx: Context<State>,
+) => HandlerResult<Data> | Promise<HandlerResult<Data>>;
 
 export type HandlerByMethod<Data, State> = {
   readonly [M in Method]?: HandlerFn<Data, State>;

@@ -6,12 +6,15 @@ import type { RunShare } from "../../contract/run_api.ts";
 import type { Prepared } from "../../lib/experiments/experiment.ts";
 import { type PointResult, readPoint } from "../../lib/experiments/report/result.ts";
 import type { PointsChild } from "./points_child.ts";
-import type { Message, Order } from "./points_messages.ts";
+import type { PointsMessage, PointsTask } from "./points_messages.ts";
 import type { RunStore } from "./run_store.ts";
 import type { RunRecord } from "./run_record.ts";
 
 /** Starts a process that computes points: `points_child.ts`, or a fake one in tests. */
-export type StartPoints = (order: Order, onMessage: (message: Message) => void) => PointsChild;
+export type StartPoints = (
+  task: PointsTask,
+  onMessage: (message: PointsMessage) => void,
+) => PointsChild;
 
 /** The most compressed bytes that are kept of one run. The command line has no such limit. */
 const RUN_BYTES_MAX = 67_108_864;
@@ -87,7 +90,7 @@ export class ActiveRun {
     return this.#storeFailure ?? failure;
   }
 
-  #take(message: Message): void {
+  #take(message: PointsMessage): void {
     if ("progress" in message) this.share = message.progress;
     if ("point" in message) this.#add(message.point);
     this.#options.onChange();

@@ -4,7 +4,7 @@ import { sendSignal } from "../../cluster/launcher/node_process.ts";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
 import { CACHED_ONLY, childUrl } from "../../nodes/system/installation.ts";
 import { LineSplitter } from "../../nodes/rpc/line_splitter.ts";
-import type { Message, Order } from "./points_messages.ts";
+import type { PointsMessage, PointsTask } from "./points_messages.ts";
 
 const PROGRAM = fileURLToPath(childUrl("server/runs/points_process.ts"));
 /** The longest JSON of one point's result that is accepted from the process. */
@@ -30,7 +30,10 @@ export interface PointsChild {
 }
 
 /** Starts the process. `onMessage` gets every point and the progress. */
-export function startPoints(order: Order, onMessage: (message: Message) => void): PointsChild {
+export function startPoints(
+  task: PointsTask,
+  onMessage: (message: PointsMessage) => void,
+): PointsChild {
   const child = new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", ...CACHED_ONLY, PROGRAM],
     env: { NO_COLOR: "1" },
@@ -41,7 +44,7 @@ export function startPoints(order: Order, onMessage: (message: Message) => void)
   const input = child.stdin.getWriter();
   // The write fails if the process ends before it reads its input. Its exit then reports the
   // reason.
-  input.write(new TextEncoder().encode(JSON.stringify(order) + "\n")).catch(() => {});
+  input.write(new TextEncoder().encode(JSON.stringify(task) + "\n")).catch(() => {});
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isStopped = false;
   const stop = () => {
@@ -59,7 +62,7 @@ export function startPoints(order: Order, onMessage: (message: Message) => void)
 
 async function follow(
   child: Deno.ChildProcess,
-  onMessage: (message: Message) => void,
+  onMessage: (message: PointsMessage) => void,
   isStopped: () => boolean,
 ): Promise<string | null> {
   const errors: string[] = [];
@@ -74,7 +77,7 @@ async function follow(
       const text of child.stdout.pipeThrough(new TextDecoderStream("utf-8", { ignoreBOM: true }))
     ) {
       for (const line of lines.take(text)) {
-        const message = JSON.parse(line) as Message;
+        const message = JSON.parse(line) as PointsMessage;
         if ("ended" in message) failure = message.ended.failure;
         else onMessage(message);
       }

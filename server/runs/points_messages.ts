@@ -10,14 +10,14 @@ import type { RunPlan } from "../../lib/experiments/run_plan.ts";
  * The work for the process, sent as the only line on its standard input. When that input closes,
  * the process stops.
  */
-export interface Order {
+export interface PointsTask {
   readonly plan: RunPlan;
   /** The indexes of the points that an earlier process has already computed. */
   readonly done: readonly number[];
   readonly workers: number;
 }
 
-export type Message =
+export type PointsMessage =
   | { readonly point: PointResult }
   | { readonly progress: RunProgress }
   /** The last message of the process. `failure` is null if no point failed. */

@@ -5,7 +5,7 @@
  */
 import { preparePlan } from "../../lib/experiments/prepare.ts";
 import { PointFailure, type RunProgress } from "../../lib/experiments/runner.ts";
-import type { Message, Order } from "./points_messages.ts";
+import type { PointsMessage, PointsTask } from "./points_messages.ts";
 import { computePoints } from "../../cluster/experiments/points.ts";
 
 /** Progress between two points is reported at most this often. */
@@ -13,16 +13,16 @@ const PROGRESS_EVERY_MS = 250;
 
 const encoder = new TextEncoder();
 
-function say(message: Message): void {
+function send(message: PointsMessage): void {
   let bytes = encoder.encode(JSON.stringify(message) + "\n");
   while (bytes.length > 0) bytes = bytes.subarray(Deno.stdout.writeSync(bytes));
 }
 
 /**
- * Reads the order from the standard input. `closed` is called when the input ends, which is the
+ * Reads the task from the standard input. `closed` is called when the input ends, which is the
  * signal to stop.
  */
-async function readOrder(closed: () => void): Promise<Order> {
+async function readTask(closed: () => void): Promise<PointsTask> {
   const reader = Deno.stdin.readable.pipeThrough(
     new TextDecoderStream("utf-8", { ignoreBOM: true }),
   ).getReader();
@@ -41,11 +41,11 @@ async function main(): Promise<void> {
   // process itself.
   Deno.addSignalListener("SIGINT", () => {});
   const stop = new AbortController();
-  const { plan, done, workers } = await readOrder(() => stop.abort());
-  let unsaid: RunProgress | null = null;
+  const { plan, done, workers } = await readTask(() => stop.abort());
+  let unsent: RunProgress | null = null;
   setInterval(() => {
-    if (unsaid !== null) say({ progress: unsaid });
-    unsaid = null;
+    if (unsent !== null) send({ progress: unsent });
+    unsent = null;
   }, PROGRESS_EVERY_MS);
   let failure: string | null = null;
   try {
@@ -53,14 +53,14 @@ async function main(): Promise<void> {
       workers,
       done: new Set(done),
       signal: stop.signal,
-      onPoint: (point) => say({ point }),
-      onProgress: (progress) => unsaid = progress,
+      onPoint: (point) => send({ point }),
+      onProgress: (progress) => unsent = progress,
     });
   } catch (error) {
     if (!(error instanceof PointFailure)) throw error;
     failure = error.message;
   }
-  say({ ended: { failure } });
+  send({ ended: { failure } });
 }
 
 await main();

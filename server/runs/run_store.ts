@@ -145,7 +145,7 @@ export class RunStore<R extends Numbered> {
   }
 
   /** Deletes the documents whose name begins with `prefix`. */
-  forget(id: number, prefix: string): Promise<void> {
+  deleteDocuments(id: number, prefix: string): Promise<void> {
     return guarded(async () => {
       for (const { name } of await this.heads(id, prefix)) {
         await this.kv.delete(["document", id, name]);

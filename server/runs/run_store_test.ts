@@ -27,7 +27,7 @@ Deno.test("runs and documents of any size are found again, and a replaced docume
     assert.deepEqual(await second.readAll(3, "point/"), [[0], [1]]);
     await second.write(3, "result", ["short"]);
     assert.deepEqual(await second.read(3, "result"), ["short"]);
-    await second.forget(3, "point/");
+    await second.deleteDocuments(3, "point/");
     assert.deepEqual(await second.readAll(3, "point/"), []);
     assert.equal(await second.read(3, "nothing"), null);
     await second.remove(3);

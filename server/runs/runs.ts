@@ -31,7 +31,7 @@ const RESULT = "result";
 /** The estimated time to start the process of a run. */
 const START_MS = 500;
 /** Only runs that were expected to take at least this long are used to calibrate the estimates. */
-const TELLING_MS = 2_000;
+const CALIBRATION_MS_MIN = 2_000;
 const SLOWNESS_RUNS = 9;
 const UNRECORDED_VERSION = "0.2.0 or earlier";
 
@@ -273,14 +273,14 @@ export class Runs {
     } catch (error) {
       if (!(error instanceof ParameterError)) throw error;
       // The run's plan is not valid for the experiment as this release defines it.
-      return await this.#keep({ ...record, state: "failed", failure: error.message });
+      return await this.#saveIfPossible({ ...record, state: "failed", failure: error.message });
     }
     const { version = UNRECORDED_VERSION, points: { done, total } } = record;
     if (done === 0) {
       record = { ...record, version: VERSION, points: { done, total: prepared.pointCount } };
     } else if (total !== prepared.pointCount) {
       const failure = `${otherGrid(version, total, prepared.pointCount)}, or start a new run`;
-      return await this.#keep({ ...record, state: "failed", failure });
+      return await this.#saveIfPossible({ ...record, state: "failed", failure });
     }
     const { promise: concluded, resolve } = Promise.withResolvers<void>();
     const active = new ActiveRun({
@@ -292,7 +292,7 @@ export class Runs {
       onChange: () => this.#announce(record.id),
     });
     this.#active = active;
-    await this.#keep(record);
+    await this.#saveIfPossible(record);
     const failure = await active.ended;
     await this.#conclude(record, active, failure);
     resolve();
@@ -320,7 +320,7 @@ export class Runs {
     try {
       if (result !== null) {
         const resultBytes = await store.write(record.id, RESULT, result);
-        if (ended.state === "done") await store.forget(record.id, POINT);
+        if (ended.state === "done") await store.deleteDocuments(record.id, POINT);
         ended = { ...ended, bytes: ended.state === "done" ? resultBytes : ended.bytes };
       }
     } catch (error) {
@@ -330,7 +330,7 @@ export class Runs {
     if (ended.state === "failed") this.#unstored.set(record.id, points);
     else this.#unstored.delete(record.id);
     this.#active = null;
-    await this.#keep(ended);
+    await this.#saveIfPossible(ended);
   }
 
   /** Estimates the duration of a run, adjusted by how long earlier runs took on this machine. */
@@ -344,7 +344,7 @@ export class Runs {
    */
   #slowness(): number {
     const ratios = [...this.#records.values()]
-      .filter(({ state, expectedMs }) => state === "done" && expectedMs >= TELLING_MS)
+      .filter(({ state, expectedMs }) => state === "done" && expectedMs >= CALIBRATION_MS_MIN)
       .slice(-SLOWNESS_RUNS)
       .map(({ durationMs, expectedMs }) => durationMs / expectedMs)
       .toSorted((a, b) => a - b);
@@ -389,7 +389,7 @@ export class Runs {
   }
 
   /** Updates and publishes the record in memory, and also stores it if the disk allows. */
-  async #keep(record: RunRecord): Promise<void> {
+  async #saveIfPossible(record: RunRecord): Promise<void> {
     this.#records.set(record.id, record);
     this.#announce(record.id);
     await this.options.store.save(record).catch((error) => {

@@ -2,7 +2,7 @@
  * Tests mutations one after another in an examiner process (`examiner.ts`), and replaces that
  * process when it hangs or its state is corrupted.
  */
-import type { Answer, Orders, Readiness } from "./examiner.ts";
+import type { ExaminerOptions, MutationVerdict, Readiness } from "./examiner.ts";
 import { SandboxProcess } from "./sandbox_process.ts";
 
 const EXAMINER = "tools/mutate/examiner.ts";
@@ -29,7 +29,7 @@ export class Examination {
 
   constructor(
     private readonly folder: string,
-    private readonly orders: Orders,
+    private readonly options: ExaminerOptions,
     private readonly signal: AbortSignal,
   ) {}
 
@@ -41,15 +41,15 @@ export class Examination {
   async caughtBy(mistake: number, isCached: boolean): Promise<string | null> {
     while (true) {
       const process = this.process ?? await this.start();
-      if (this.atLoad.has(mistake)) return this.caughtAlone(mistake, this.orders.fuzzSeeds);
+      if (this.atLoad.has(mistake)) return this.caughtAlone(mistake, this.options.fuzzSeeds);
       const isFirst = this.examined++ === 0;
-      const answer = await process.ask<Answer>(mistake, this.mistakeMsMax);
+      const answer = await process.ask<MutationVerdict>(mistake, this.mistakeMsMax);
       this.signal.throwIfAborted();
-      if (answer?.isSpoilt !== false) await this.end();
+      if (answer?.isCorrupted !== false) await this.end();
       if (answer === null) return HANGS;
       // An earlier mutation may have corrupted the process, so try this one again in a fresh
       // process.
-      if (answer.isSpoilt && !isFirst) continue;
+      if (answer.isCorrupted && !isFirst) continue;
       return answer.caughtBy ?? (isCached ? await this.caughtAlone(mistake, 0) : null);
     }
   }
@@ -59,13 +59,13 @@ export class Examination {
     this.process = null;
   }
 
-  private spawn(orders: Orders): SandboxProcess {
-    return SandboxProcess.start(this.folder, [EXAMINER, JSON.stringify(orders)], this.signal);
+  private spawn(options: ExaminerOptions): SandboxProcess {
+    return SandboxProcess.start(this.folder, [EXAMINER, JSON.stringify(options)], this.signal);
   }
 
   private async start(): Promise<SandboxProcess> {
     const begun = performance.now();
-    const process = this.spawn(this.orders);
+    const process = this.spawn(this.options);
     this.process = process;
     const readiness = await process.line<Readiness>(START_MS_MAX);
     this.signal.throwIfAborted();
@@ -76,7 +76,7 @@ export class Examination {
     this.atLoad = new Set(readiness.atLoad);
     this.examined = 0;
     this.mistakeMsMax = MISTAKE_MS_MIN + 2 * (performance.now() - begun) +
-      SEED_MS_MAX * this.orders.fuzzSeeds;
+      SEED_MS_MAX * this.options.fuzzSeeds;
     return process;
   }
 
@@ -85,8 +85,8 @@ export class Examination {
    * seed that catches it, or null.
    */
   private async caughtAlone(mistake: number, fuzzSeeds: number): Promise<string | null> {
-    const orders = { ...this.orders, always: mistake, fuzzSeeds };
-    const process = this.spawn(orders);
+    const options = { ...this.options, always: mistake, fuzzSeeds };
+    const process = this.spawn(options);
     try {
       const readiness = await process.line<Readiness>(this.mistakeMsMax);
       return readiness === null ? HANGS : readiness.failing;

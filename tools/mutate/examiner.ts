@@ -14,7 +14,7 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 
 /** The options of an examiner process, passed as JSON in its only argument. */
-export interface Orders {
+export interface ExaminerOptions {
   /** The paths of the test files. */
   readonly tests: readonly string[];
   /**
@@ -35,13 +35,13 @@ export interface Readiness {
 }
 
 /** The result of testing one mutation. */
-export interface Answer {
+export interface MutationVerdict {
   readonly caughtBy: string | null;
   /**
    * True if the failing test also fails without the mutation. Shared state is then corrupted, and
    * the process cannot be used again.
    */
-  readonly isSpoilt: boolean;
+  readonly isCorrupted: boolean;
 }
 
 interface Test {
@@ -124,20 +124,20 @@ async function firstFailingSeed(mistake: number, seeds: number): Promise<string 
   return null;
 }
 
-async function examine(mistake: number, fuzzSeeds: number): Promise<Answer> {
+async function examine(mistake: number, fuzzSeeds: number): Promise<MutationVerdict> {
   for (const { name, run, reached, asks } of tests) {
     if (!reached.has(mistake)) continue;
     if (await succeeds(run, mistake, ASKS_MIN + ASKS_GROWTH_MAX * asks)) continue;
     // Run the test again without the mutation. If it still fails, a mutation has corrupted shared
     // state.
-    return { caughtBy: name, isSpoilt: !await succeeds(run, -1, Infinity) };
+    return { caughtBy: name, isCorrupted: !await succeeds(run, -1, Infinity) };
   }
-  return { caughtBy: await firstFailingSeed(mistake, fuzzSeeds), isSpoilt: false };
+  return { caughtBy: await firstFailingSeed(mistake, fuzzSeeds), isCorrupted: false };
 }
 
 async function main(): Promise<void> {
-  const { always, tests: files, fuzzSeeds } = JSON.parse(Deno.args[0] ?? "") as Orders;
-  const tell = (answer: Readiness | Answer) => console.log(JSON.stringify(answer));
+  const { always, tests: files, fuzzSeeds } = JSON.parse(Deno.args[0] ?? "") as ExaminerOptions;
+  const send = (answer: Readiness | MutationVerdict) => console.log(JSON.stringify(answer));
   Object.assign(globalThis, { $mistake: isMade });
   Object.defineProperty(Deno, "test", { value: register });
   switches.active = always ?? -1;
@@ -145,12 +145,12 @@ async function main(): Promise<void> {
   const atLoad = [...switches.reached];
   const failing = await firstFailing(switches.active);
   if (always !== undefined) {
-    tell({ atLoad, failing: failing ?? await firstFailingSeed(always, fuzzSeeds) });
+    send({ atLoad, failing: failing ?? await firstFailingSeed(always, fuzzSeeds) });
     return;
   }
-  tell({ atLoad, failing });
+  send({ atLoad, failing });
   for await (const line of createInterface({ input: process.stdin })) {
-    tell(await examine(Number(line), fuzzSeeds));
+    send(await examine(Number(line), fuzzSeeds));
   }
 }
 

@@ -44,7 +44,7 @@ interface SyntaxNode {
 type Replacement = Pick<Mutation, "start" | "end" | "replacement">;
 
 /** The wrong operator that a mutation puts in place of each operator. */
-const MISTAKEN: { readonly [operator: string]: string } = {
+const WRONG_OPERATORS: { readonly [operator: string]: string } = {
   "+": "-",
   "-": "+",
   "*": "/",
@@ -186,11 +186,11 @@ function replacementsOf(node: SyntaxNode, text: string): Replacement[] {
     case "BinaryExpression":
     case "LogicalExpression":
     case "AssignmentExpression":
-      return turned(node, text);
+      return withWrongOperator(node, text);
     case "UpdateExpression": {
       const operator = node["operator"] as string;
       const code = text.slice(node.start, node.end);
-      return all(code.replace(operator, MISTAKEN[operator] as string));
+      return all(code.replace(operator, WRONG_OPERATORS[operator] as string));
     }
     case "UnaryExpression":
       // `!a` becomes `a`, and `-1` becomes `1`.
@@ -216,9 +216,9 @@ function replacementsOf(node: SyntaxNode, text: string): Replacement[] {
  * Returns the mutation that replaces the operator between the expression's two operands, if there
  * is one.
  */
-function turned(node: SyntaxNode, text: string): Replacement[] {
+function withWrongOperator(node: SyntaxNode, text: string): Replacement[] {
   const operator = node["operator"] as string;
-  const mistaken = MISTAKEN[operator];
+  const mistaken = WRONG_OPERATORS[operator];
   if (mistaken === undefined) return [];
   const left = node["left"] as SyntaxNode;
   const start = text.indexOf(operator, left.end);
