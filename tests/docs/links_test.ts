@@ -10,12 +10,15 @@ Deno.test("docs: every link, anchor and picture exists", async () => {
 
 /** Releases have named these in their messages, pages, types and deployment files. */
 const PRINTED =
-  "experiments guarantees history monitoring operations recovery simulation upgrading";
+  "backup experiments guarantees history monitoring operations performance questions " +
+  "recovery scenarios simulation upgrading";
 
 Deno.test("docs: the pages that releases have named exist", async () => {
   const links = [
     ...PRINTED.split(" ").map((name) => `${name}.md`),
     "recovery.md#most-machines-are-gone",
+    "backup.md#keys-that-are-back",
+    "guarantees.md#known-holes",
   ];
   const printed = pageOf("docs/printed.md", links.map((link) => `[a](${link})`).join("\n"));
   assert.deepEqual(
