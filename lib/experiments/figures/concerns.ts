@@ -15,8 +15,8 @@ export type Concern = "requests" | "recoverMs" | "convergeMs" | "lost of puts";
  * Returns the concerns of an experiment that plots or checks `figure`. `isOfAllOperations` is true
  * if the figure is taken from the row that combines gets, puts and deletes.
  */
-export function concernsOfFigure(figure: Figure, isOfAll: boolean): Concern[] {
+export function concernsOfFigure(figure: Figure, isOfAllOperations: boolean): Concern[] {
   if (figure === "recoverMs" || figure === "convergeMs") return [figure];
-  if (figure === "lost") return isOfAll ? [] : ["lost of puts"];
+  if (figure === "lost") return isOfAllOperations ? [] : ["lost of puts"];
   return FIGURES[figure].isOfCluster ? [] : ["requests"];
 }

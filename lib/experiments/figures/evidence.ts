@@ -66,8 +66,8 @@ export function evidenceOf(
   stale: ReadonlySet<number | undefined>,
 ): Evidence {
   const recurring = scenario.faults.filter(recurs);
-  const owned = Math.min(1, scenario.config.n / scenario.nodes.length);
-  const reach = Math.max(0, ...recurring.map((fault) => "node" in fault ? owned : 1));
+  const ownedShare = Math.min(1, scenario.config.n / scenario.nodes.length);
+  const reach = Math.max(0, ...recurring.map((fault) => "node" in fault ? ownedShare : 1));
   const roundMs = roundMsOf(scenario);
   if (recurring.length === 0 && !hasQueues(scenario)) return { reach, roundMs, periods: [] };
   const faultsUs = recurring.map((fault) => usOf(endOf(fault) - fault.atMs));
@@ -116,12 +116,12 @@ export function isRare(
   shows: (period: Period) => boolean,
 ): boolean {
   const faultsRecur = reach > 0;
-  const showing = periods.filter(shows).length;
-  if (showing === 0) return faultsRecur && periods.length < CALM_PERIODS_MIN;
+  const affected = periods.filter(shows).length;
+  if (affected === 0) return faultsRecur && periods.length < CALM_PERIODS_MIN;
   // An outage usually touches two periods, so recurring faults need twice as many. Without such
   // faults the effect is a long queue, which is not rare if half of the periods have it.
   const needed = faultsRecur ? 2 * BEYOND_MIN : Math.min(BEYOND_MIN, periods.length / 2);
-  return showing < needed;
+  return affected < needed;
 }
 
 /**
@@ -161,9 +161,9 @@ export function hasHeavyTail(
  * every fifth run has one.
  */
 export function isRareAmongRuns(amounts: readonly number[]): boolean {
-  const showing = amounts.filter((amount) => amount > 0).length;
-  if (amounts.length < 2 || showing === amounts.length) return false;
-  return showing === 0 ? amounts.length < RUNS_MIN : showing < BEYOND_MIN;
+  const affected = amounts.filter((amount) => amount > 0).length;
+  if (amounts.length < 2 || affected === amounts.length) return false;
+  return affected === 0 ? amounts.length < RUNS_MIN : affected < BEYOND_MIN;
 }
 
 /**
@@ -174,7 +174,11 @@ export function isRareAmongRuns(amounts: readonly number[]): boolean {
  * Three runs then often agree within milliseconds, and yet all miss the mean. So the interval must
  * be wide enough to allow for the share of longer repairs that all runs may have missed.
  */
-export function mayLackRound({ roundMs }: Evidence, runs: number, halfWidthMs: number): boolean {
+export function mayHaveMissedSlowRepairs(
+  { roundMs }: Evidence,
+  runs: number,
+  halfWidthMs: number,
+): boolean {
   const missedShare = 1 - 0.05 ** (1 / runs);
   return runs > 1 && runs < RUNS_MIN && halfWidthMs < missedShare * roundMs;
 }

@@ -40,9 +40,9 @@ export const GIVE_A_RATE = "give the workload a rate";
  * The warning about coordinated omission needs at least this many requests to be expected during
  * the faults. With fewer, half of them may be missing by chance.
  */
-const DUE_MIN = 20;
+const EXPECTED_REQUESTS_MIN = 20;
 /** Two lengths or shares count as similar if the larger is at most this multiple of the smaller. */
-const ALIKE = 1.25;
+const SIMILAR_RATIO_MAX = 1.25;
 
 /**
  * Returns how much of a run's load overlapped with its faults. Recurring faults are left out,
@@ -63,8 +63,8 @@ export function exposureOf(run: MeasuredRun, engine: Engine): Exposure {
 function exposureTo(faults: readonly Fault[], run: MeasuredRun): Exposure {
   // If a request was never answered, the load has no finite end, so the time of healing is used.
   const untilUs = Number.isFinite(run.idleFromUs) ? run.idleFromUs : run.outcome.healedAtUs;
-  const ofFaults = spansOf(faults, run, untilUs);
-  const spans = united(ofFaults.filter((span) => span !== null));
+  const faultSpans = spansOf(faults, run, untilUs);
+  const spans = unionOf(faultSpans.filter((span) => span !== null));
   const during = requestsDuring(spans, run.operations, untilUs);
   return {
     requests: run.operations.length,
@@ -76,7 +76,7 @@ function exposureTo(faults: readonly Fault[], run: MeasuredRun): Exposure {
     ),
     loadUs: Math.max(0, untilUs - run.outcome.history.measuredFrom),
     faultyUs: spans.reduce((sum, { fromUs, toUs }) => sum + toUs - fromUs, 0),
-    leftOut: faults.filter((_, i) => ofFaults[i] === null).map((fault) =>
+    leftOut: faults.filter((_, i) => faultSpans[i] === null).map((fault) =>
       `the ${recurs(fault) ? "recurring " : ""}fault “${fault.kind}”`
     ),
   };
@@ -127,13 +127,13 @@ function spansOf(
 /**
  * Returns spans that cover the same time as the given ones, but are sorted, disjoint and not empty.
  */
-function united(spans: readonly Span[]): Span[] {
-  const apart: Span[] = [];
+function unionOf(spans: readonly Span[]): Span[] {
+  const disjoint: Span[] = [];
   for (const span of spans.toSorted((a, b) => a.fromUs - b.fromUs)) {
-    const fromUs = Math.max(span.fromUs, apart.at(-1)?.toUs ?? 0);
-    if (fromUs < span.toUs) apart.push({ ...span, fromUs });
+    const fromUs = Math.max(span.fromUs, disjoint.at(-1)?.toUs ?? 0);
+    if (fromUs < span.toUs) disjoint.push({ ...span, fromUs });
   }
-  return apart;
+  return disjoint;
 }
 
 /**
@@ -150,7 +150,7 @@ export function omissionWarnings(run: MeasuredRun): string[] {
   // least the mean time that a client spent waiting.
   const calmUs = loadUs - Math.max(faultyUs, waitedUs / workload.clients);
   const expected = (requests - during) * faultyUs / calmUs;
-  const areMostMissing = expected >= DUE_MIN && during < expected / 2;
+  const areMostMissing = expected >= EXPECTED_REQUESTS_MIN && during < expected / 2;
   if (!areMostMissing) return [];
   return [
     `too few requests met the faults for their failures and delays to count in full, as a client sends nothing while it waits: ${GIVE_A_RATE}`,
@@ -174,7 +174,7 @@ export function exposureRow(runs: readonly Exposure[]): Row | null {
   };
 }
 
-function endsOf(rows: readonly Row[], column: string): [min: number, max: number] {
+function minAndMaxOf(rows: readonly Row[], column: string): [min: number, max: number] {
   const values = rows.map((row) => Number(row[column]));
   return [Math.min(...values), Math.max(...values)];
 }
@@ -185,7 +185,8 @@ function endsOf(rows: readonly Row[], column: string): [min: number, max: number
  */
 export function exposureSentence(points: number, rows: readonly Row[] = []): string | null {
   if (rows.length === 0) return null;
-  const rangeText = (column: string): string => [...new Set(endsOf(rows, column))].join(" to ");
+  const rangeText = (column: string): string =>
+    [...new Set(minAndMaxOf(rows, column))].join(" to ");
   const during = rangeText("during");
   const served = rangeText("servedDuring");
   const leftOut = new Set(rows.flatMap((row) => row.leftOut ? `${row.leftOut}`.split("; ") : []));
@@ -201,8 +202,8 @@ export function exposureSentence(points: number, rows: readonly Row[] = []): str
  */
 export function exposureWarnings(rows: readonly Row[] = []): string[] {
   const differs = (column: string): boolean => {
-    const [min, max] = endsOf(rows, column);
-    return max > ALIKE * min;
+    const [min, max] = minAndMaxOf(rows, column);
+    return max > SIMILAR_RATIO_MAX * min;
   };
   if (!differs("loadMs") || !differs("during")) return [];
   return [

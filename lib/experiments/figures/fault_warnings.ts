@@ -84,7 +84,7 @@ function scheduleWarnings(
     }
     if (!recurs(fault)) {
       const endUs = usOf(endMsOf(fault));
-      if (endUs > healedAtUs) return `faults[${i}] ${cutShort(fault)}`;
+      if (endUs > healedAtUs) return `faults[${i}] ${cutShortText(fault)}`;
       if (fault.atMs > toMs) return `faults[${i}] began after the last request: lengthen the load`;
       if (!("preload" in workload) || endUs >= history.measuredFrom) return [];
       return earlyWarnings(`faults[${i}]`, fault, outcome);
@@ -113,7 +113,7 @@ function earlyWarnings(
   return wasRecovering ? [] : [`${warning}, unless the cluster still lacked copies then`];
 }
 
-function cutShort({ kind }: Fault): string {
+function cutShortText({ kind }: Fault): string {
   const remedy = kind === "bandwidth"
     ? "network.bytesPerSecond lasts through the repair"
     : "to let it last, lengthen the load, or set endWhenIdle to false and durationMs to its end";
@@ -158,8 +158,8 @@ function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcom
   const countedUntilUs = work.at(-1)?.atUs ?? Infinity;
   const begun = scenario.faults.filter(({ atMs }) => usOf(atMs) <= healedAtUs);
   const change = begun.findLast(({ kind }) => ["join", "leave", "return"].includes(kind));
-  const goesOn = recovery === NOT_TIMED.late || (recovery.endUs ?? 0) > countedUntilUs;
-  if (change === undefined || !goesOn) return [];
+  const outlastsCounting = recovery === NOT_TIMED.late || (recovery.endUs ?? 0) > countedUntilUs;
+  if (change === undefined || !outlastsCounting) return [];
   const name = `faults[${scenario.faults.indexOf(change)}] (${change.kind})`;
   return [
     `${name} went on after the load, and only recoverMs includes all of it: to count its traffic, set endWhenIdle to false and durationMs beyond the recovery`,
@@ -179,14 +179,14 @@ function roundWarnings(
   const roundMs = Math.max(handoffMs, config.antiEntropyIntervalMs);
   // Anti-entropy may need one round for each peer. If the repair takes longer than all those
   // rounds, the wait for a round matters little, and no warning is needed.
-  const mostMs = roundMs * (nodes.length + 1);
+  const allRoundsMs = roundMs * (nodes.length + 1);
   const endMsOf = faultEnds(faults);
   const last = faults.toSorted((a, b) => endMsOf(a) - endMsOf(b)).at(-1);
   if (last === undefined || movesData(last)) return [];
   const why = "as repairs wait for rounds that come at the same times in every run";
   const warnings: string[] = [];
   const hasFixedEnd = !faults.some(recurs);
-  const recoveryWaited = recovery.ms > 0 && recovery.ms < mostMs;
+  const recoveryWaited = recovery.ms > 0 && recovery.ms < allRoundsMs;
   if (concerns.includes("recoverMs") && hasFixedEnd && recoveryWaited) {
     const name = `faults[${faults.indexOf(last)}]`;
     warnings.push(
@@ -195,7 +195,7 @@ function roundWarnings(
   }
   // A `convergeMs` far below one round has not waited for a round. It is only the time that the
   // last puts took to reach all owners.
-  const convergenceWaited = convergence.ms > roundMs / 10 && convergence.ms < mostMs;
+  const convergenceWaited = convergence.ms > roundMs / 10 && convergence.ms < allRoundsMs;
   if (concerns.includes("convergeMs") && convergenceWaited) {
     warnings.push(
       `convergeMs depends on when the load ends, ${why}: vary its length to see how much`,

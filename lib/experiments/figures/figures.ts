@@ -40,7 +40,7 @@ interface Definition {
    * Returns true if the sample has too few independent observations to trust the figure or its
    * confidence interval. See `evidence.ts`.
    */
-  hasTooFew?(sample: Sample): boolean;
+  isUnreliable?(sample: Sample): boolean;
   /**
    * Returns the percentage points by which one additional outage could move a figure that is a
    * percentage.
@@ -50,7 +50,7 @@ interface Definition {
    * True if the figure is the duration of a repair, which depends on when the rounds of background
    * work happen.
    */
-  readonly goesByRounds?: true;
+  readonly dependsOnRounds?: true;
   /**
    * True if the figure describes the whole cluster, and so is the same for gets, puts and deletes.
    */
@@ -59,20 +59,20 @@ interface Definition {
 
 function percentile(percent: number, title: string, label: string): Definition {
   const of: Definition["of"] = ({ tally }) => tally.latency.percentileMs(percent) ?? NaN;
-  const hasTooFew = (sample: Sample): boolean => {
+  const isUnreliable = (sample: Sample): boolean => {
     const ms = of(sample) * (1 - RESOLUTION);
     const operationsNeeded = Math.round(100 * BEYOND_MIN / (100 - percent));
     return sample.tally.ok < operationsNeeded ||
       isRare(sample.evidence, ({ maxMs }) => maxMs >= ms);
   };
-  return { title, label, about: label, of, overTime: "value", hasTooFew };
+  return { title, label, about: label, of, overTime: "value", isUnreliable };
 }
 
 /**
  * Defines a figure as the mean per run of a cluster-wide count. A count that differs between gets,
  * puts and deletes needs its own `of` function instead.
  */
-function meanOfRuns(count: keyof Sample["counts"]): Pick<Definition, "of" | "isOfCluster"> {
+function meanOfRuns(count: keyof Sample["counts"]): Pick<Definition, "of"> & Partial<Definition> {
   return { of: ({ counts }) => counts[count] / counts.runs, isOfCluster: true };
 }
 
@@ -80,9 +80,11 @@ function meanOfRuns(count: keyof Sample["counts"]): Pick<Definition, "of" | "isO
  * Returns the uncertainty checks for a percentage whose bad cases come in bursts, as failures do in
  * an outage. `shows` tests whether a period of the run has a bad case.
  */
-function byOutages(shows: (period: Period) => boolean): Pick<Definition, "hasTooFew" | "outage"> {
+function outageChecks(
+  shows: (period: Period) => boolean,
+): Pick<Definition, "isUnreliable" | "outage"> {
   return {
-    hasTooFew: ({ evidence }) => isRare(evidence, shows),
+    isUnreliable: ({ evidence }) => isRare(evidence, shows),
     outage: ({ evidence }) => 100 * outageShare(evidence, shows),
   };
 }
@@ -101,7 +103,7 @@ function isSeldomDisturbed({ tally, evidence }: Sample): boolean {
  * Returns true if requests queue behind each other, and the runs are so short that the time to fill
  * and drain the queues distorts the throughput.
  */
-function isShort({ tally, counts, evidence }: Sample): boolean {
+function isTooShortForQueues({ tally, counts, evidence }: Sample): boolean {
   const runMs = 1_000 * counts.seconds / counts.runs;
   const medianMs = tally.latency.percentileMs(50) ?? 0;
   return evidence.periods.length > 0 && runMs < BEYOND_MIN * medianMs;
@@ -119,7 +121,7 @@ function dependsOnEdges({ counts }: Sample): boolean {
  * Returns a test of whether a latency figure depends on a few slow operations. `share` is the
  * largest part of the variance that the slowest operations may account for.
  */
-function hasFewSlow(share: number): (sample: Sample) => boolean {
+function dependsOnFewSlow(share: number): (sample: Sample) => boolean {
   return (sample) =>
     hasHeavyTail(sample.tally.latency, sample.evidence, share) || isSeldomDisturbed(sample);
 }
@@ -128,7 +130,7 @@ function hasFewSlow(share: number): (sample: Sample) => boolean {
  * Returns true if faults recur and there are too few runs to trust a repair time. However often a
  * fault recurs, each run times only the repair after the last occurrence.
  */
-function hasFewLastFaults({ counts, evidence }: Sample): boolean {
+function hasTimedTooFewRepairs({ counts, evidence }: Sample): boolean {
   return evidence.reach > 0 && counts.runs < RUNS_MIN;
 }
 
@@ -139,7 +141,7 @@ const DEFINITIONS = {
     about: "% of the operations that succeeded",
     of: ({ tally }) => 100 * tally.ok / tally.attempted,
     total: ({ tally }) => tally.attempted,
-    ...byOutages(({ failed }) => failed > 0),
+    ...outageChecks(({ failed }) => failed > 0),
     overTime: "value",
   },
   mean: {
@@ -147,7 +149,7 @@ const DEFINITIONS = {
     label: "mean, ms",
     about: "mean latency of these, ms",
     of: ({ tally }) => tally.latency.meanMs ?? NaN,
-    hasTooFew: hasFewSlow(1 / 2),
+    isUnreliable: dependsOnFewSlow(1 / 2),
     overTime: "value",
   },
   p50: percentile(50, "Median latency", "median, ms"),
@@ -159,7 +161,7 @@ const DEFINITIONS = {
     about: "% of successful gets that missed a write acknowledged before they began",
     of: ({ counts }) => 100 * counts.staleReads / counts.reads,
     total: ({ counts }) => counts.reads,
-    ...byOutages(({ stale }) => stale > 0),
+    ...outageChecks(({ stale }) => stale > 0),
     overTime: "value",
   },
   lost: {
@@ -170,7 +172,7 @@ const DEFINITIONS = {
     total: ({ counts }) => counts.puts,
     // One coincidence of faults loses many puts at once, and a run reports only their sum. So each
     // run with a loss counts as a single observation.
-    hasTooFew: ({ counts }) => counts.runsAtRisk > 0 && counts.runsWithLoss < BEYOND_MIN,
+    isUnreliable: ({ counts }) => counts.runsAtRisk > 0 && counts.runsWithLoss < BEYOND_MIN,
     overTime: "nothing",
   },
   operations: {
@@ -185,7 +187,8 @@ const DEFINITIONS = {
     label: "operations a second",
     about: "successful operations of this kind a second",
     of: ({ counts }) => counts.completed / counts.seconds,
-    hasTooFew: (sample) => isSeldomDisturbed(sample) || isShort(sample) || dependsOnEdges(sample),
+    isUnreliable: (sample) =>
+      isSeldomDisturbed(sample) || isTooShortForQueues(sample) || dependsOnEdges(sample),
     overTime: "value",
   },
   siblings: {
@@ -236,8 +239,8 @@ const DEFINITIONS = {
     about:
       "from the end of load and faults until the copies are equal without reads; empty if they never are, or too soon to be timed on real processes",
     ...meanOfRuns("convergeMs"),
-    hasTooFew: hasFewLastFaults,
-    goesByRounds: true,
+    isUnreliable: hasTimedTooFewRepairs,
+    dependsOnRounds: true,
     overTime: "nothing",
   },
   sd: {
@@ -245,7 +248,7 @@ const DEFINITIONS = {
     label: "standard deviation, ms",
     about: "standard deviation, ms",
     of: ({ tally }) => tally.latency.sdMs ?? NaN,
-    hasTooFew: hasFewSlow(1 / 8),
+    isUnreliable: dependsOnFewSlow(1 / 8),
     overTime: "value",
   },
   recoverMs: {
@@ -254,8 +257,8 @@ const DEFINITIONS = {
     about:
       "from the end of the last fault, or the start of a change of members, until that change is complete, no hint is left, and every owner has the writes acknowledged by then, ms",
     ...meanOfRuns("recoverMs"),
-    hasTooFew: hasFewLastFaults,
-    goesByRounds: true,
+    isUnreliable: hasTimedTooFewRepairs,
+    dependsOnRounds: true,
     overTime: "nothing",
   },
 } satisfies Record<string, Definition>;

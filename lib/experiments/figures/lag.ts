@@ -25,21 +25,21 @@ export type Lag = {
  * those, and also the highest percentiles. `timeouts`: whether nodes give up waiting for each
  * other.
  */
-export type Spoilable = "times" | "tails" | "timeouts";
+export type LagEffect = "times" | "tails" | "timeouts";
 
 /**
  * The largest tolerated lag, as a share of a request's duration or of the coordinator's patience.
  * It is small because a request suffers the lag three times: at its client, its coordinator and a
  * replica.
  */
-const SHARE_MAX = 0.25;
+const LAG_SHARE_MAX = 0.25;
 
-function spoils(
+function distorts(
   { clientLagMs, nodeLagMs, lagP99Ms, requestMs, patienceMs }: Lag,
-  what: Spoilable,
+  what: LagEffect,
 ): boolean {
-  if (what === "timeouts") return lagP99Ms > SHARE_MAX * patienceMs;
-  const distortsAllTimes = clientLagMs + nodeLagMs > SHARE_MAX * requestMs;
+  if (what === "timeouts") return lagP99Ms > LAG_SHARE_MAX * patienceMs;
+  const distortsAllTimes = clientLagMs + nodeLagMs > LAG_SHARE_MAX * requestMs;
   const distortsTails = lagP99Ms > requestMs;
   return distortsAllTimes || (what === "tails" && distortsTails);
 }
@@ -48,8 +48,8 @@ function spoils(
  * Returns a description of the worst lag that distorts results of the kind `what`, or null if no
  * lag does.
  */
-export function whySpoiled(lags: readonly object[] | undefined, what: Spoilable): string | null {
-  const distorting = (lags as readonly Lag[] ?? []).filter((lag) => spoils(lag, what));
+export function whySpoiled(lags: readonly object[] | undefined, what: LagEffect): string | null {
+  const distorting = (lags as readonly Lag[] ?? []).filter((lag) => distorts(lag, what));
   const [worst] = distorting.sort((a, b) => b.lagP99Ms - a.lagP99Ms);
   if (worst === undefined) return null;
   const { clientLagMs, nodeLagMs, lagP99Ms, requestMs } = worst;
@@ -62,7 +62,7 @@ export function lagWarnings(lags: readonly object[] = []): string[] {
     whySpoiled(lags, each) !== null
   );
   if (what === undefined) return [];
-  const count = lags.filter((lag) => spoils(lag as Lag, what)).length;
+  const count = lags.filter((lag) => distorts(lag as Lag, what)).length;
   const runs = lags.length === 1 ? "This run" : `${count} of ${lags.length} runs`;
   const effect = {
     times: "measured the machine, and not only the cluster",

@@ -71,13 +71,13 @@ interface Losses {
 }
 
 /** The throughput is the number of answers that arrived before `untilUs`, divided by `tookUs`. */
-interface Answers {
+interface ThroughputWindow {
   readonly untilUs: number;
   readonly tookUs: number;
 }
 
 /** The operations that began in a span, and those that ended in it. */
-interface Near {
+interface SpanOperations {
   readonly span: Span;
   readonly begun: readonly Operation[];
   readonly ended: readonly Operation[];
@@ -93,8 +93,8 @@ export class MeasuredRun {
    * that.
    */
   readonly idleFromUs: number;
-  private readonly answers: Answers;
-  private lastNear: Near | null = null;
+  private readonly throughputWindow: ThroughputWindow;
+  private lastSpanOperations: SpanOperations | null = null;
 
   /**
    * A caller that does not need the figure `stale` passes false for `findsStale`, because the
@@ -107,7 +107,11 @@ export class MeasuredRun {
     this.causality = causality;
     const misses = findsStale ? staleReads({ history, causality, writes: causality.byKey }) : [];
     this.stale = new Set(misses.map(({ operations }) => operations?.[0]));
-    this.answers = withFinalStall(answersOf(this.operations, outcome), this.operations, outcome);
+    this.throughputWindow = withFinalStall(
+      throughputWindowOf(this.operations, outcome),
+      this.operations,
+      outcome,
+    );
     this.idleFromUs = this.operations.reduce((last, { endedAt }) => Math.max(last, endedAt), 0);
   }
 
@@ -119,12 +123,14 @@ export class MeasuredRun {
   sample(kind: Kind, span?: Span): Sample {
     const { scenario, history, work: readings, convergence, recovery } = this.outcome;
     const { fromUs, toUs } = span ?? { fromUs: history.measuredFrom, toUs: Infinity };
-    const { untilUs, tookUs } = span ? { untilUs: toUs, tookUs: toUs - fromUs } : this.answers;
+    const { untilUs, tookUs } = span
+      ? { untilUs: toUs, tookUs: toUs - fromUs }
+      : this.throughputWindow;
     const isOfKind = (each: Operation): boolean =>
       each.kind === kind || (kind === "all" && each.kind !== "list");
-    const near = span === undefined ? null : this.near(span);
+    const operationsIn = span === undefined ? null : this.operationsIn(span);
     let completed = 0;
-    for (const each of near?.ended ?? history.operations) {
+    for (const each of operationsIn?.ended ?? history.operations) {
       const isServed = isOfKind(each) && each.outcome === "ok" && !each.healing;
       if (isServed && each.endedAt >= fromUs && each.endedAt < untilUs) completed++;
     }
@@ -146,7 +152,7 @@ export class MeasuredRun {
       convergeMs: span === undefined ? convergence.ms : NaN,
       recoverMs: span === undefined ? recovery.ms : NaN,
     };
-    for (const each of near?.begun ?? this.operations) {
+    for (const each of operationsIn?.begun ?? this.operations) {
       const { outcome, startedAt, endedAt } = each;
       if (!isOfKind(each) || startedAt < fromUs || startedAt >= toUs) continue;
       tally.count(
@@ -172,13 +178,13 @@ export class MeasuredRun {
    * Returns the operations that began in the span, and those that ended in it. The last result is
    * cached, because the same span is sampled once for each kind of operation.
    */
-  private near(span: Span): Near {
-    if (this.lastNear?.span === span) return this.lastNear;
+  private operationsIn(span: Span): SpanOperations {
+    if (this.lastSpanOperations?.span === span) return this.lastSpanOperations;
     const isInside = (us: number): boolean => us >= span.fromUs && us < span.toUs;
     const begun = this.operations.filter(({ startedAt }) => isInside(startedAt));
     const ended = this.outcome.history.operations.filter(({ endedAt }) => isInside(endedAt));
-    this.lastNear = { span, begun, ended };
-    return this.lastNear;
+    this.lastSpanOperations = { span, begun, ended };
+    return this.lastSpanOperations;
   }
 
   /**
@@ -193,13 +199,13 @@ export class MeasuredRun {
     // After a sufficient warm-up, as many requests are in flight at the end as at the start. Any
     // difference is an error in the throughput.
     const growth = workload.warmUpMs
-      ? openAt(this.answers.untilUs) - openAt(history.measuredFrom)
+      ? openAt(this.throughputWindow.untilUs) - openAt(history.measuredFrom)
       : 0;
     if (workload.rate !== undefined || workload.trace !== undefined) {
       return growth / this.operations.length;
     }
-    const ofClients = workload.clients * requestsAtEdge(workload.think);
-    return Math.max(ofClients, Math.abs(growth)) / this.operations.length;
+    const clientLead = workload.clients * requestsAtEdge(workload.think);
+    return Math.max(clientLead, Math.abs(growth)) / this.operations.length;
   }
 
   /**
@@ -234,7 +240,7 @@ function busiestOverMean(steps: readonly number[], founders: number): number {
 }
 
 /** The typical latency at the start or the end of a run is the median of this many answers. */
-const EDGE = 15;
+const EDGE_ANSWERS = 15;
 
 /**
  * Decides which answers count for the throughput, and by what time to divide them. The time until
@@ -247,10 +253,10 @@ const EDGE = 15;
  * - In an open loop without a warm-up, a steady latency only shifts the answers. So only the growth
  *   of the latency is added, which is the backlog of a saturated cluster.
  */
-function answersOf(
+function throughputWindowOf(
   operations: readonly Operation[],
   { scenario: { workload }, history }: ScenarioOutcome,
-): Answers {
+): ThroughputWindow {
   const byStart = operations.toSorted((a, b) => a.startedAt - b.startedAt);
   const fromUs = workload.kind === "mix" ? history.measuredFrom : byStart[0]?.startedAt ?? 0;
   const sendingUs = (byStart.at(-1)?.startedAt ?? 0) - fromUs;
@@ -260,8 +266,8 @@ function answersOf(
   const latencies = byStart.filter(({ outcome }) => outcome === "ok")
     .map(({ startedAt, endedAt }) => endedAt - startedAt);
   const medianOf = (some: readonly number[]): number => quantileOf(some, 0.5).measured || 0;
-  const firstUs = medianOf(latencies.slice(0, EDGE));
-  const lastUs = medianOf(latencies.slice(-EDGE));
+  const firstUs = medianOf(latencies.slice(0, EDGE_ANSWERS));
+  const lastUs = medianOf(latencies.slice(-EDGE_ANSWERS));
   // Two loads have no steady latency: a burst that is over before its first answers arrive, and an
   // overload, in which even the first answers have waited in a backlog.
   const isOverloaded = operations.some(({ reason }) => reason === "overloaded");
@@ -274,7 +280,7 @@ function answersOf(
  * A wait at the end of a run counts as a stall only if it lengthens the measured time by more than
  * this share. A shorter wait is ordinary latency.
  */
-const STALL_MIN = 0.05;
+const STALL_SHARE_MIN = 0.05;
 
 /**
  * Extends the time over which the throughput is measured if the run ends in a stall. The clients of
@@ -282,16 +288,18 @@ const STALL_MIN = 0.05;
  * request, as in a partition that lasts to the end, that time belongs to the load.
  */
 function withFinalStall(
-  answers: Answers,
+  throughputWindow: ThroughputWindow,
   operations: readonly Operation[],
   { scenario: { workload }, history, healedAtUs }: ScenarioOutcome,
-): Answers {
-  if (workload.kind !== "mix" || workload.openLoop) return answers;
+): ThroughputWindow {
+  if (workload.kind !== "mix" || workload.openLoop) return throughputWindow;
   const lastEnds = new Map(operations.map(({ client, endedAt }) => [client, endedAt]));
   const endUs = Math.min(healedAtUs, quantileOf([...lastEnds.values()], 0.5).measured);
   const tookUs = endUs - history.measuredFrom;
-  const hasStalled = tookUs > answers.tookUs * (1 + STALL_MIN);
-  return hasStalled ? { untilUs: Math.max(answers.untilUs, endUs + 1), tookUs } : answers;
+  const hasStalled = tookUs > throughputWindow.tookUs * (1 + STALL_SHARE_MIN);
+  return hasStalled
+    ? { untilUs: Math.max(throughputWindow.untilUs, endUs + 1), tookUs }
+    : throughputWindow;
 }
 
 /**

@@ -27,7 +27,7 @@ export class OwedWrites {
   /** For each key, the operation ids of its deletes, whether or not they succeeded. */
   private readonly deletes = new Map<string, number[]>();
   /** The ids of the writes that had not ended at `untilUs`, and so are not owed yet. */
-  private later: number[] = [];
+  private unfinished: number[] = [];
   private operationsRead = 0;
   /** Writes that were acknowledged by this time are owed. */
   private untilUs = 0;
@@ -59,7 +59,7 @@ export class OwedWrites {
     this.trustsAcks = false;
     this.owed.clear();
     this.deletes.clear();
-    this.later = [];
+    this.unfinished = [];
     this.operationsRead = 0;
   }
 
@@ -75,8 +75,8 @@ export class OwedWrites {
   extendTo(untilUs: number): void {
     this.untilUs = untilUs;
     this.readHistory();
-    const writes = this.later.map((id) => this.history.get(id));
-    this.later = writes.filter(({ endedAt }) => endedAt > untilUs).map(({ id }) => id);
+    const writes = this.unfinished.map((id) => this.history.get(id));
+    this.unfinished = writes.filter(({ endedAt }) => endedAt > untilUs).map(({ id }) => id);
     for (const write of writes) {
       if (this.wasAcknowledged(write)) append(this.owed, write.key, write);
     }
@@ -97,7 +97,7 @@ export class OwedWrites {
   private readHistory(): void {
     while (this.operationsRead < this.history.size) {
       const operation = this.history.get(++this.operationsRead);
-      if (isWrite(operation)) this.later.push(operation.id);
+      if (isWrite(operation)) this.unfinished.push(operation.id);
       if (operation.kind === "delete") append(this.deletes, operation.key, operation.id);
     }
   }

@@ -5,7 +5,7 @@ import { BUCKETS_MAX, type LatencyRecorder } from "../../stats/histogram.ts";
 import { type Estimate, overRuns, shareOf, upperEnd } from "../../stats/intervals.ts";
 import { type Cell, rounded, type Row } from "../experiment.ts";
 import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
-import { isRareAmongRuns, mayLackRound } from "./evidence.ts";
+import { isRareAmongRuns, mayHaveMissedSlowRepairs } from "./evidence.ts";
 import { type Figure, FIGURE_NAMES, FIGURES, valueOf } from "./figures.ts";
 import type { Kind, Sample } from "./measured_run.ts";
 
@@ -37,7 +37,7 @@ class Pool {
 
   /** Returns a table row with the rounded values of the given figures. */
   pick(...figures: readonly Figure[]): Row {
-    return Object.fromEntries(figures.map((name) => [name, shown(this.value(name))]));
+    return Object.fromEntries(figures.map((name) => [name, roundedForTable(this.value(name))]));
   }
 
   /**
@@ -55,7 +55,7 @@ class Pool {
   /** Returns the figure's value over all runs, with its 95% confidence interval. */
   estimate(figure: Figure): Estimate {
     const measured = this.value(figure);
-    const { low, high } = overRuns(measured, this.ofRuns(figure));
+    const { low, high } = overRuns(measured, this.valuesPerRun(figure));
     const half = high - measured;
     const total = FIGURES[figure].total?.(this.sample);
     if (total === undefined) {
@@ -63,7 +63,7 @@ class Pool {
     }
     // Runs that have all missed a rare event agree with each other, but do not rule it out. So the
     // interval is at least as wide as the binomial interval of the pooled counts.
-    const least = shareOf(total * (measured / 100), total);
+    const binomial = shareOf(total * (measured / 100), total);
     const outage = FIGURES[figure].outage?.(this.sample);
     // The rarer outcome comes in bursts, so the interval is widened on its side: downwards for 99%
     // served, and upwards for 1% stale.
@@ -72,8 +72,8 @@ class Pool {
       : [low, upperEnd(measured, half, outage)];
     return {
       measured,
-      low: Math.max(0, Math.min(from, 100 * least.low)),
-      high: Math.min(100, Math.max(to, 100 * least.high)),
+      low: Math.max(0, Math.min(from, 100 * binomial.low)),
+      high: Math.min(100, Math.max(to, 100 * binomial.high)),
     };
   }
 
@@ -89,21 +89,21 @@ class Pool {
     for (const name of FIGURE_NAMES) {
       if (name === "operations") continue;
       const { low, high } = this.estimate(name);
-      row[`${name}Low`] = shown(low);
-      row[`${name}High`] = shown(high);
+      row[`${name}Low`] = roundedForTable(low);
+      row[`${name}High`] = roundedForTable(high);
     }
     return row;
   }
 
   private hasTooFewRuns(figure: Figure): boolean {
-    const { isOfCluster, goesByRounds } = FIGURES[figure];
-    if (isOfCluster && isRareAmongRuns(this.ofRuns(figure))) return true;
-    if (!goesByRounds) return false;
+    const { isOfCluster, dependsOnRounds } = FIGURES[figure];
+    if (isOfCluster && isRareAmongRuns(this.valuesPerRun(figure))) return true;
+    if (!dependsOnRounds) return false;
     const { measured, high } = this.estimate(figure);
-    return mayLackRound(this.sample.evidence, this.runs.length, high - measured);
+    return mayHaveMissedSlowRepairs(this.sample.evidence, this.runs.length, high - measured);
   }
 
-  private ofRuns(figure: Figure): number[] {
+  private valuesPerRun(figure: Figure): number[] {
     return this.runs.map((run) => run.get(figure) as number).filter(Number.isFinite);
   }
 
@@ -127,7 +127,7 @@ export function newPools(): Pools {
 export function figuresOf(sample: Sample, rare: readonly Figure[] = []): Row {
   const tooFew = FIGURE_NAMES.filter((name) =>
     Number.isFinite(valueOf(name, sample)) &&
-    (rare.includes(name) || FIGURES[name].hasTooFew?.(sample))
+    (rare.includes(name) || FIGURES[name].isUnreliable?.(sample))
   );
   const whyEmpty = [...sample.whyEmpty];
   if (sample.counts.seconds === 0) {
@@ -139,7 +139,9 @@ export function figuresOf(sample: Sample, rare: readonly Figure[] = []): Row {
   if (sample.counts.puts === 0) whyEmpty.push("lost is empty because no put was acknowledged");
   return {
     operations: sample.tally.attempted,
-    ...Object.fromEntries(FIGURE_NAMES.map((name) => [name, shown(valueOf(name, sample))])),
+    ...Object.fromEntries(
+      FIGURE_NAMES.map((name) => [name, roundedForTable(valueOf(name, sample))]),
+    ),
     [TOO_FEW]: tooFew.join(" ") || null,
     [WHY_EMPTY]: whyEmpty.join("; ") || null,
   };
@@ -150,7 +152,7 @@ export function figuresOf(sample: Sample, rare: readonly Figure[] = []): Row {
  * digits, all whole digits of a large count, and six digits just below 100, so that 99.999% does
  * not become 100%.
  */
-function shown(value: number): number | null {
+function roundedForTable(value: number): number | null {
   if (!Number.isFinite(value)) return null;
   if (value >= 1_000) return Math.round(value);
   const isJustBelow100 = value > 99.9 && value < 100;

@@ -34,7 +34,7 @@ export type Obstacle =
   | "hints";
 
 /** For each obstacle, the result to report if the timer gives up because nothing is removing it. */
-const WHY_NEVER: Readonly<Record<Obstacle, Timing>> = {
+const GIVE_UP_RESULTS: Readonly<Record<Obstacle, Timing>> = {
   change: NOT_TIMED.late,
   refusal: NOT_TIMED.refused,
   gap: NOT_TIMED.unrepaired,
@@ -47,7 +47,7 @@ const WHY_NEVER: Readonly<Record<Obstacle, Timing>> = {
  * Returns the result to report if the obstacle can never go away because its repair is switched off
  * in `config`. Returns null if more time might have helped.
  */
-export function lackingSetting(config: Scenario["config"], obstacle: Obstacle): Timing | null {
+export function disabledRepair(config: Scenario["config"], obstacle: Obstacle): Timing | null {
   if (obstacle === "hints" && !config.hintedHandoff) return NOT_TIMED.undelivered;
   // The scrub finds a damaged record, and anti-entropy replaces it.
   const repairsDamage = config.scrubIntervalMs > 0 && config.antiEntropyIntervalMs > 0;
@@ -84,13 +84,13 @@ export class RecoveryTimer {
   /**
    * The non-recurring faults that have not begun yet, sorted so that `pop` returns the next one.
    */
-  private readonly toCome: Fault[];
+  private readonly upcoming: Fault[];
   private readonly recurring: { readonly recurrence: Recurrence; begun: number }[];
   /**
    * For each node that a membership change has named so far: true if the node should end up as a
    * member, and false if it should not.
    */
-  private readonly wanted = new Map<string, boolean>();
+  private readonly expectedMembership = new Map<string, boolean>();
   private isRunning = false;
   private healedAtUs = Infinity;
   /** The last time at which the recovery was seen to make progress. */
@@ -101,13 +101,13 @@ export class RecoveryTimer {
   constructor(private readonly scenario: Scenario, history: History, clockStartUs: () => number) {
     this.owed = new OwedWrites(scenario, history, clockStartUs);
     this.endMsOf = faultEnds(scenario.faults);
-    this.toCome = singleFaults(scenario).sort((a, b) => a.atMs - b.atMs).reverse();
+    this.upcoming = singleFaults(scenario).sort((a, b) => a.atMs - b.atMs).reverse();
     this.recurring = recurrencesOf(scenario).map((recurrence) => ({ recurrence, begun: 0 }));
   }
 
   /** True if a fault that has begun asks for a membership change. */
   get hasChanges(): boolean {
-    return this.wanted.size > 0;
+    return this.expectedMembership.size > 0;
   }
 
   /**
@@ -128,7 +128,7 @@ export class RecoveryTimer {
 
   hasWantedMembers({ state: { members } }: Ring): boolean {
     const ids = new Set(members.map(({ id }) => id));
-    return [...this.wanted].every(([id, isMember]) => ids.has(id) === isMember);
+    return [...this.expectedMembership].every(([id, isMember]) => ids.has(id) === isMember);
   }
 
   /**
@@ -168,9 +168,9 @@ export class RecoveryTimer {
     if (!isOutOfTime && !isIdle) return;
     this.progressUs = atUs;
     if (!this.isWorkedOn(obstacle) && !isCopying()) {
-      this.result = WHY_NEVER[obstacle];
+      this.result = GIVE_UP_RESULTS[obstacle];
     } else if (isOutOfTime) {
-      this.result = lackingSetting(config, obstacle) ?? NOT_TIMED.late;
+      this.result = disabledRepair(config, obstacle) ?? NOT_TIMED.late;
     }
   }
 
@@ -192,8 +192,8 @@ export class RecoveryTimer {
   }
 
   private beginFaults(untilUs: number): void {
-    while (usOf(this.toCome.at(-1)?.atMs ?? Infinity) <= untilUs) {
-      this.begin(this.toCome.pop() as Fault);
+    while (usOf(this.upcoming.at(-1)?.atMs ?? Infinity) <= untilUs) {
+      this.begin(this.upcoming.pop() as Fault);
     }
     for (const each of this.recurring) {
       while (usOf(each.recurrence.occurrence(each.begun).atMs) <= untilUs) {
@@ -207,8 +207,8 @@ export class RecoveryTimer {
     this.result = null;
     this.isRunning = false;
     if (isMembershipFault(fault)) {
-      this.wanted.set(fault.node, fault.kind === "join" || fault.kind === "return");
-      if (fault.kind === "replace") this.wanted.set(fault.by, true);
+      this.expectedMembership.set(fault.node, fault.kind === "join" || fault.kind === "return");
+      if (fault.kind === "replace") this.expectedMembership.set(fault.by, true);
     }
     // After these faults, an owner may lack a write that was verified earlier.
     const mayTear = fault.kind === "kill" && fault.torn > 0;

@@ -16,7 +16,7 @@ import { NOT_TIMED, whyEmpty } from "./timing.ts";
 /** A distortion of a figure is worth a warning only above this share. */
 const EXCESS_MAX = 0.1;
 /** `excessOfFailures` cuts a run into periods with about this many operations of each client. */
-const OPERATIONS_A_PERIOD = 10;
+const OPERATIONS_PER_PERIOD = 10;
 const PERIODS_MAX = 50;
 /** The number of failures of one client within one millisecond that counts as a burst. */
 const BURST_MIN = 10;
@@ -222,7 +222,7 @@ function excessOfFailures(operations: readonly Operation[], clients: number): nu
   const toUs = operations.at(-1)?.startedAt ?? 0;
   const periods = Math.min(
     PERIODS_MAX,
-    Math.ceil(operations.length / clients / OPERATIONS_A_PERIOD),
+    Math.ceil(operations.length / clients / OPERATIONS_PER_PERIOD),
   );
   const periodOf = (us: number): number =>
     Math.floor(periods * (us - fromUs) / (toUs - fromUs + 1));

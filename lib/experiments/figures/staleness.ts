@@ -9,7 +9,7 @@
  */
 import type { Row } from "../experiment.ts";
 
-interface ReadSeen {
+interface FinishedRead {
   readonly key: string;
   readonly startedMs: number;
   /** The numbers of the versions returned; empty for an absent key. */
@@ -25,7 +25,7 @@ export interface Replies {
 }
 
 /** How stale one read was, and how soon after the latest write it began. */
-export interface Judged {
+export interface ReadStaleness {
   /** The time from the acknowledgement of the newest earlier write to the start of the read. */
   readonly ageMs: number;
   /**
@@ -66,7 +66,7 @@ export class StalenessHistory {
    * Returns how stale a finished read was, or null if no write of its key had been acknowledged
    * when the read began.
    */
-  read({ key, startedMs, versions, replies }: ReadSeen): Judged | null {
+  read({ key, startedMs, versions, replies }: FinishedRead): ReadStaleness | null {
     const written = this.writes.get(key) ?? [];
     const latest = written.findLast(({ ackedMs }) => ackedMs <= startedMs);
     if (latest === undefined) return null;
@@ -86,7 +86,7 @@ export class StalenessHistory {
  * Returns the share of the reads that are at most `k` versions behind, or NaN if there are no
  * reads.
  */
-export function shareWithin(reads: readonly Judged[], k: number): number {
+export function shareWithin(reads: readonly ReadStaleness[], k: number): number {
   return reads.filter(({ behind }) => behind <= k).length / reads.length;
 }
 
@@ -94,7 +94,7 @@ export function shareWithin(reads: readonly Judged[], k: number): number {
  * Groups the reads by the time since the latest write, and returns for each bin the share `p` of
  * reads that saw that write. `edgesMs` are the starts of the bins, ascending from 0.
  */
-export function pLatestByAge(reads: readonly Judged[], edgesMs: readonly number[]): Row[] {
+export function pLatestByAge(reads: readonly ReadStaleness[], edgesMs: readonly number[]): Row[] {
   const bins = edgesMs.map((t) => ({ t, reads: 0, latest: 0 }));
   for (const { ageMs, behind } of reads) {
     const bin = bins.findLast(({ t }) => ageMs >= t);

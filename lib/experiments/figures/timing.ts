@@ -16,29 +16,29 @@ export interface Timing {
   readonly why?: string;
 }
 
-function none(why: string): Timing {
+function notTimed(why: string): Timing {
   return { ms: NaN, why };
 }
 
 /** The results for a repair that never ended, one for each reason. */
-const UNENDED = {
-  late: none("the repair did not end within convergeWithinMs"),
-  unrepaired: none("nothing went on repairing the copies: set config.antiEntropyIntervalMs"),
-  damaged: none(
+const NEVER_ENDED = {
+  late: notTimed("the repair did not end within convergeWithinMs"),
+  unrepaired: notTimed("nothing went on repairing the copies: set config.antiEntropyIntervalMs"),
+  damaged: notTimed(
     "nothing repaired a damaged record: set config.scrubIntervalMs and config.antiEntropyIntervalMs",
   ),
-  undelivered: none("hints were never delivered: set config.hintedHandoff"),
-  lost: none("an acknowledged write is on no owner"),
-  refused: none("the cluster did not make a change of its members that a fault asked for"),
+  undelivered: notTimed("hints were never delivered: set config.hintedHandoff"),
+  lost: notTimed("an acknowledged write is on no owner"),
+  refused: notTimed("the cluster did not make a change of its members that a fault asked for"),
 } satisfies Record<string, Timing>;
 
 /** Every result without a time. Callers compare them by identity. */
 export const NOT_TIMED = {
-  ...UNENDED,
+  ...NEVER_ENDED,
   unasked: { ms: NaN },
-  noFault: none("no fault began"),
-  tooSoon: none("the repair was too short to be timed on real processes"),
-  unreadable: none("an owner did not answer when the copies were compared"),
+  noFault: notTimed("no fault began"),
+  tooSoon: notTimed("the repair was too short to be timed on real processes"),
+  unreadable: notTimed("an owner did not answer when the copies were compared"),
 } satisfies Record<string, Timing>;
 
 /**
@@ -54,8 +54,10 @@ export function whyEmpty(convergence: Timing, recovery: Timing): string[] {
  * Returns true if `sentences`, as made by `whyEmpty`, say that the repair behind `figure` never
  * ended. Returns false if the repair merely could not be timed.
  */
-export function saysNever(sentences: string, figure: string): boolean {
-  return Object.values(UNENDED).some((timing) => sentences.includes(sentenceOf(figure, timing)));
+export function saysRepairNeverEnded(sentences: string, figure: string): boolean {
+  return Object.values(NEVER_ENDED).some((timing) =>
+    sentences.includes(sentenceOf(figure, timing))
+  );
 }
 
 function sentenceOf(figure: string, { why }: Timing): string {
