@@ -112,12 +112,12 @@ function nodesFor(load: Load, { policy, serving, sample }: Situation, room?: num
   room ??= Math.max(ROOM_MIN, 1 - Math.max(0, ...excess) / target);
   // Keep at least one node more than there are hot nodes, because a hot key can be detected only by
   // comparison with a node that lacks it.
-  const least = excess.length > 0 ? excess.length + 1 : 0;
+  const min = excess.length > 0 ? excess.length + 1 : 0;
   const exact = (load.perSecond - sum(excess)) / (room * target);
   const zones = equalZones(sample, policy).length;
   const isTolerated = serving % zones === 0 &&
     Math.abs(exact - serving) <= serving * TOLERANCE + EPSILON;
-  return Math.max(least, isTolerated ? serving : zones * Math.ceil(exact / zones - EPSILON));
+  return Math.max(min, isTolerated ? serving : zones * Math.ceil(exact / zones - EPSILON));
 }
 
 function step(situation: Situation): { wish: number; outcome: string } {
@@ -128,15 +128,15 @@ function step(situation: Situation): { wish: number; outcome: string } {
   // bounds.
   const needed = nodesFor(ahead, situation) + dead.length;
   const nodes = sample.members.length;
-  const least = Math.max(policy.nodesMin, policy.n);
+  const min = Math.max(policy.nodesMin, policy.n);
   // A leaving node still runs, so it counts against the upper bound until it is gone.
-  const most = Math.min(policy.nodesMax, Math.max(nodes, policy.nodesMax - sample.leaving.length));
-  const bounded = Math.min(most, Math.max(least, needed));
+  const max = Math.min(policy.nodesMax, Math.max(nodes, policy.nodesMax - sample.leaving.length));
+  const bounded = Math.min(max, Math.max(min, needed));
   let bound = "";
-  if (needed > most || nodes > most) {
+  if (needed > max || nodes > max) {
     bound = `, as the upper bound is ${policy.nodesMax}`;
-  } else if (needed < least && nodes <= least) {
-    bound = `, as ${least > policy.nodesMin ? "N" : "the lower bound"} is ${least}`;
+  } else if (needed < min && nodes <= min) {
+    bound = `, as ${min > policy.nodesMin ? "N" : "the lower bound"} is ${min}`;
   }
   const stay = (cause: string) => ({ wish: nodes, outcome: `stay at ${nodes} nodes${cause}` });
   if (needed <= nodes && bounded <= nodes && sample.leaving.length > 0) {
@@ -148,7 +148,7 @@ function step(situation: Situation): { wish: number; outcome: string } {
     // grows only if more nodes were needed throughout the load window.
     const wasEnough = (load: Load) =>
       load.atMs >= now.atMs - policy.loadWindowMs && nodesFor(load, situation) <= serving;
-    if (now.excess.size > 0 && nodes >= least && loads.some(wasEnough)) {
+    if (now.excess.size > 0 && nodes >= min && loads.some(wasEnough)) {
       return stay(` until more have been needed for ${policy.loadWindowMs / 1000} s`);
     }
     return { wish: bounded, outcome: `grow from ${nodes} to ${bounded} nodes${bound}` };

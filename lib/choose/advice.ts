@@ -118,7 +118,7 @@ function advise(question: Question): Advice {
     const figures = Object.entries(estimate(shape, failure, load));
     return Object.fromEntries(figures.map(([name, { measured }]) => [name, measured])) as never;
   };
-  const judged = (shape: Omit<Candidate, "calm" | "misses">): Candidate => {
+  const evaluate = (shape: Omit<Candidate, "calm" | "misses">): Candidate => {
     const candidate = { ...shape, calm: predict(shape, "none") };
     return { ...candidate, misses: missesOf(candidate, question) };
   };
@@ -126,8 +126,8 @@ function advise(question: Question): Advice {
   const smallest = Array.from({ length: COPIES_MAX }, (_, i) => i + 1)
     .flatMap((n) => allQuorums(n).map((quorum) => ({ n, ...quorum })))
     .flatMap((quorum) => [true, false].map((sloppy) => sized({ ...quorum, sloppy }, question)))
-    .map(judged).sort(order);
-  const candidates = [...smallest, ...withShortQueues(smallest, question, judged)].sort(order);
+    .map(evaluate).sort(order);
+  const candidates = [...smallest, ...withShortQueues(smallest, question, evaluate)].sort(order);
   const best = candidates.find(({ misses }) => misses.length === 0) ?? null;
   const timeoutMs = timeoutFor(legs);
   const isSlow = smallest
@@ -165,7 +165,7 @@ function advise(question: Question): Advice {
  * Returns what a failure does to the cluster, according to docs/guarantees.md: it `loses`
  * acknowledged writes, or `refuses` requests. Returns null if the cluster survives.
  */
-export function harmOf(
+export function failureEffectOf(
   { nodes, n, r, w, sloppy }: Shape,
   failure: Failure,
   zones: number,
@@ -195,7 +195,9 @@ export function p99Of(
  * Returns a share of fresh reads that can be relied on: 1 if strict quorums overlap, or else the
  * lower end of the model's confidence interval.
  */
-export function surelyFresh({ n, r, w, sloppy, calm }: Shape & Pick<Candidate, "calm">): number {
+export function guaranteedFreshShare(
+  { n, r, w, sloppy, calm }: Shape & Pick<Candidate, "calm">,
+): number {
   return !sloppy && r + w > n ? 1 : shareOf(Math.round(calm.fresh * TRIALS), TRIALS).low;
 }
 
@@ -222,7 +224,7 @@ function sized(
       if (isTooSmall(nodes + step - zones)) nodes += step;
     }
     const shape = { ...quorums, nodes };
-    if (harmOf(shape, survives, zones) === null) return { ...shape, survives };
+    if (failureEffectOf(shape, survives, zones) === null) return { ...shape, survives };
   }
 }
 
@@ -233,14 +235,14 @@ function sized(
 function withShortQueues(
   candidates: readonly Candidate[],
   { zones }: Question,
-  judged: (shape: Candidate) => Candidate,
+  evaluate: (shape: Candidate) => Candidate,
 ): Candidate[] {
   const [first] = candidates;
   let most = first?.misses.length === 0
     ? first.nodes
     : CLUSTER_NODES_MAX - CLUSTER_NODES_MAX % zones;
   return candidates.filter(({ misses }) => `${misses}` === "p99").flatMap((least) => {
-    const at = (nodes: number): Candidate => judged({ ...least, nodes, grown: true });
+    const at = (nodes: number): Candidate => evaluate({ ...least, nodes, grown: true });
     if (least.nodes >= most || at(most).misses.includes("p99")) return [];
     let small = least.nodes;
     let large = most;
@@ -252,7 +254,9 @@ function withShortQueues(
     const grown = at(large);
     // Check again that the larger cluster survives. A sloppy quorum survives the loss of a zone
     // only while a zone has fewer than W nodes.
-    if (grown.misses.length > 0 || harmOf(grown, grown.survives, zones) !== null) return [];
+    if (grown.misses.length > 0 || failureEffectOf(grown, grown.survives, zones) !== null) {
+      return [];
+    }
     most = large;
     return [grown];
   });
@@ -262,7 +266,7 @@ function missesOf(candidate: Omit<Candidate, "misses">, question: Question): Tar
   const misses: Record<Target, boolean> = {
     size: candidate.nodes > CLUSTER_NODES_MAX,
     survive: candidate.survives !== question.survive,
-    fresh: surelyFresh(candidate) < question.fresh,
+    fresh: guaranteedFreshShare(candidate) < question.fresh,
     p99: question.p99Ms !== "" && p99Of(candidate.calm, question) > Number(question.p99Ms),
   };
   return (Object.keys(misses) as Target[]).filter((target) => misses[target]);
@@ -305,7 +309,7 @@ function alternativesTo(
     best === null
       ? [
         each.misses.includes("p99") ? Number(p99Of(each.calm, question).toPrecision(2)) : 0,
-        each.misses.includes("fresh") ? -surelyFresh(each).toFixed(3) : 0,
+        each.misses.includes("fresh") ? -guaranteedFreshShare(each).toFixed(3) : 0,
       ]
       : [
         each.nodes,

@@ -9,7 +9,7 @@ import { legDelayMs, type Legs, type MessageLeg } from "../random/latency.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import type { Quorum } from "../wars/wars.ts";
 import { type Failure, isLost, type Question } from "./question.ts";
-import { type Estimate, latencyOfSamples, shareOf, SURE } from "../stats/intervals.ts";
+import { type Estimate, latencyOfSamples, shareOf, Z_999 } from "../stats/intervals.ts";
 
 export const TRIALS = 20_000;
 /**
@@ -99,11 +99,11 @@ export function predictor(
       });
     });
   }
-  const [ofGets, ofPuts] = [gets, puts].map((all) => all.map((ms) => latencyOfSamples(ms, SURE)));
+  const [ofGets, ofPuts] = [gets, puts].map((all) => all.map((ms) => latencyOfSamples(ms, Z_999)));
   return ({ r, w }) => {
     const [getMeanMs, getP99Ms] = ofGets?.[r - 1] as [Estimate, Estimate];
     const [putMeanMs, putP99Ms] = ofPuts?.[w - 1] as [Estimate, Estimate];
-    const seen = shareOf(fresh[(r - 1) * n + w - 1] as number, TRIALS, SURE);
+    const seen = shareOf(fresh[(r - 1) * n + w - 1] as number, TRIALS, Z_999);
     return { getMeanMs, getP99Ms, putMeanMs, putP99Ms, fresh: seen };
   };
 }

@@ -10,10 +10,10 @@ import {
   type Candidate,
   CLUSTER_NODES_MAX,
   COPIES_MAX,
-  harmOf,
+  failureEffectOf,
+  guaranteedFreshShare,
   p99Of,
   type Shape,
-  surelyFresh,
   type Target,
 } from "./advice.ts";
 import { type Prediction, TRIALS } from "./forwarded_wars.ts";
@@ -53,7 +53,7 @@ export function answerFor(advice: Advice): string {
   }
   const fewest = alternatives[0]?.misses.length;
   const ways = alternatives.filter(({ misses }) => misses.length === fewest)
-    .map((each) => listed(each.misses.map((target) => wayOut(target, each, question))));
+    .map((each) => listed(each.misses.map((target) => relaxationFor(target, each, question))));
   if (routed) ways.unshift(routed);
   const why = survive === "zone" && zones < 3
     ? ", as surviving a zone takes three. Ask again with three zones; or"
@@ -152,7 +152,7 @@ function missOf(target: Target, candidate: Candidate, { question }: Advice): str
         fresh < 1 ? "too few trials to be sure" : "no guarantee"
       }`;
     case "survive": {
-      const loses = harmOf(candidate, survive, zones) === "loses";
+      const loses = failureEffectOf(candidate, survive, zones) === "loses";
       const stops = `cannot serve requests${candidate.sloppy ? " once no stand-in can help" : ""}`;
       return `losing a ${survive}: it ${loses ? "can lose acknowledged writes" : stops}`;
     }
@@ -160,7 +160,7 @@ function missOf(target: Target, candidate: Candidate, { question }: Advice): str
 }
 
 /** Describes how the user could relax a target so that the candidate meets it. */
-function wayOut(target: Target, candidate: Candidate, question: Question): string {
+function relaxationFor(target: Target, candidate: Candidate, question: Question): string {
   const { survives, nodes, calm } = candidate;
   switch (target) {
     case "size":
@@ -170,7 +170,7 @@ function wayOut(target: Target, candidate: Candidate, question: Question): strin
       // The suggested p99 is 5% higher before rounding, so that the candidate really meets it.
       return `allow a p99 of ${Number((1.05 * p99Of(calm, question)).toPrecision(2))} ms`;
     case "fresh":
-      return `accept ${Math.floor(1_000 * surelyFresh(candidate)) / 10}% fresh reads`;
+      return `accept ${Math.floor(1_000 * guaranteedFreshShare(candidate)) / 10}% fresh reads`;
     case "survive":
       return survives === "none" ? "survive no failure" : "survive only a node";
   }

@@ -16,7 +16,7 @@ const WORK_MS: Readonly<Record<string, Readonly<Partial<Record<Engine, number>>>
  * The parameters to which the work of a point is proportional, each with the engines that it
  * applies to. For example, `liveTrials` matters only on the live engine.
  */
-const AMOUNTS: Readonly<Record<string, readonly Engine[]>> = {
+const WORK_PARAMETERS: Readonly<Record<string, readonly Engine[]>> = {
   operations: ["simulated", "live"],
   trials: ["simulated", "model"],
   modelTrials: ["model"],
@@ -49,7 +49,7 @@ export function estimateMs(prepared: Prepared, workers: number): number {
   let workMs = experiment.workMs?.(engine, parameters) ?? WORK_MS[experiment.name]?.[engine] ??
     UNKNOWN_MS;
   workMs *= pointCount / Math.max(1, experiment.prepare(engine, {}).pointCount);
-  for (const [name, engines] of Object.entries(AMOUNTS)) {
+  for (const [name, engines] of Object.entries(WORK_PARAMETERS)) {
     const usual = experiment.parameters[name]?.default;
     const given = parameters[name];
     if (typeof usual !== "number" || typeof given !== "number") continue;

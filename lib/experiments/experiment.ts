@@ -279,10 +279,10 @@ export function defineExperiment<P extends Parameters, Point>(
       definition.validate?.(values, engine);
       const points = definition.points(values, engine);
       const checks = (rows: readonly Row[], series: Series): (Check | NotChecked)[] => {
-        const isSpoiled = whySpoiled(series.lag, "times") !== null;
+        const hasLagged = whySpoiled(series.lag, "times") !== null;
         return definition.checks({ engine, values, rows, series }).map((check) =>
-          isSpoiled && "passed" in check && !definition.despiteLag?.test(check.name)
-            ? spoiledByLag(check)
+          hasLagged && "passed" in check && !definition.despiteLag?.test(check.name)
+            ? notCheckedForLag(check)
             : check
         );
       };
@@ -304,11 +304,11 @@ export function defineExperiment<P extends Parameters, Point>(
             context,
           );
           return {
-            rows: rows.map(tellable),
+            rows: rows.map(jsonSafe),
             ...warnings.length > 0 && { warnings },
             ...(series === undefined
               ? {}
-              : { series: mapValues(series, (of) => of.map(tellable)) }),
+              : { series: mapValues(series, (of) => of.map(jsonSafe)) }),
           };
         },
         finish: (rows) => definition.finish?.(rows) ?? rows,
@@ -336,7 +336,7 @@ export function isCheckOf(claim: string, name: string): boolean {
  * Returns the row with NaN and Infinity replaced by null, because JSON cannot hold them. They arise
  * for figures that do not exist, such as 0 of 0.
  */
-function tellable(row: Row): Row {
+function jsonSafe(row: Row): Row {
   return mapValues(row, finiteOrNull);
 }
 
@@ -385,7 +385,7 @@ export function checkThat(name: string, passed: boolean, measured: Cell, accepte
   return { name, passed, measured, accepted };
 }
 
-export function spoiledByLag({ name, measured, accepted }: Check): NotChecked {
+export function notCheckedForLag({ name, measured, accepted }: Check): NotChecked {
   return { name, reason: `the processes lagged; measured ${measured}, accepted ${accepted}` };
 }
 

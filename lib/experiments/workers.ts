@@ -23,7 +23,7 @@ interface RunResult {
 }
 
 /** A signal that is never aborted. A task is stopped by terminating its worker instead. */
-const UNSTOPPED = new AbortController().signal;
+const NEVER_ABORTED = new AbortController().signal;
 
 /** The object that runs inside a worker, and carries out the tasks that the main thread sends. */
 export class PointsWorker {
@@ -43,7 +43,7 @@ export class PointsWorker {
    */
   point(index: number, onProgress: OnProgress, measured?: unknown[]): Promise<PointResult> {
     const { prepared, seed } = this.started();
-    return runPoint(prepared, index, seed, UNSTOPPED, onProgress, measured && { measured });
+    return runPoint(prepared, index, seed, NEVER_ABORTED, onProgress, measured && { measured });
   }
 
   /**
@@ -59,7 +59,7 @@ export class PointsWorker {
     const { prepared, seed } = this.started();
     const startedMs = performance.now();
     let waitedMs = 0;
-    const context = contextFor(prepared, index, seed, UNSTOPPED, onProgress);
+    const context = contextFor(prepared, index, seed, NEVER_ABORTED, onProgress);
     const data = await prepared.experiment.runs?.measure(index, run, context, async () => {
       const askedMs = performance.now();
       askFirst();

@@ -6,7 +6,7 @@ import type { EndedOperation } from "../experiments/workload/wall_clock_load.ts"
 import type { SendOperation } from "./sender.ts";
 
 /** The placeholder in a user's URL that is replaced by the key. */
-export const KEY_PLACE = "{key}";
+export const KEY_PLACEHOLDER = "{key}";
 
 /**
  * Returns the URL of a key. The key replaces `{key}` if the URL has that placeholder, and is
@@ -14,8 +14,8 @@ export const KEY_PLACE = "{key}";
  */
 export function urlOfKey(url: string, key: string): string {
   const encoded = encodeURIComponent(key);
-  return url.includes(KEY_PLACE)
-    ? url.replaceAll(KEY_PLACE, encoded)
+  return url.includes(KEY_PLACEHOLDER)
+    ? url.replaceAll(KEY_PLACEHOLDER, encoded)
     : `${url.replace(/\/+$/, "")}/${encoded}`;
 }
 

@@ -30,7 +30,7 @@ export class FillError extends Error {
  * The fill gives up after this many failures without a single success, because the other keys would
  * fail as well.
  */
-const HOPELESS = 100;
+const FAILURES_BEFORE_GIVING_UP = 100;
 const READ_BACK_KEYS = 20;
 /**
  * The pauses before each attempt to read the filled keys back. An eventually consistent store may
@@ -58,12 +58,12 @@ export async function fill(options: FillOptions): Promise<WrittenKeys> {
   let written = 0;
   let failed = 0;
   let example = "";
-  const hopeless = new AbortController();
+  const giveUp = new AbortController();
   await runLoad({
     ...fillingLoad(settings),
     send: (operation, key, value) =>
       send.siblings?.replace(key, value) ?? send(operation, key, value),
-    signal: AbortSignal.any([hopeless.signal, ...(signal === undefined ? [] : [signal])]),
+    signal: AbortSignal.any([giveUp.signal, ...(signal === undefined ? [] : [signal])]),
     onEnded: ({ key }, { outcome, code, message }) => {
       if (outcome === "ok") {
         written++;
@@ -72,7 +72,7 @@ export async function fill(options: FillOptions): Promise<WrittenKeys> {
         failed++;
         example ||= message ?? code ?? outcome;
       }
-      if (written === 0 && failed >= HOPELESS) hopeless.abort();
+      if (written === 0 && failed >= FAILURES_BEFORE_GIVING_UP) giveUp.abort();
       onFill?.(written);
     },
   });

@@ -11,8 +11,8 @@ import { LatencyRecorder, type LatencySummary, RECORDED_MS_MAX } from "../stats/
  * Returns the higher of a latency figure over the successful operations and over all of them.
  * Returns null if nothing succeeded.
  */
-export function higherOf(ofSuccesses: number | null, ofAll: number | null): number | null {
-  return ofSuccesses === null ? null : Math.max(ofSuccesses, ofAll ?? 0);
+export function higherOf(overSuccesses: number | null, overAll: number | null): number | null {
+  return overSuccesses === null ? null : Math.max(overSuccesses, overAll ?? 0);
 }
 
 export class LoadTally extends Tally {
@@ -61,9 +61,9 @@ export class LoadTally extends Tally {
    */
   override figures(elapsedMs: number, bucketMs?: number): LoadFigures {
     const figures = { ...super.figures(elapsedMs, bucketMs) };
-    const ofAll = this.latencyOfAll.summary();
-    for (const name of Object.keys(ofAll) as (keyof LatencySummary)[]) {
-      figures[name] = higherOf(figures[name], ofAll[name]);
+    const overAll = this.latencyOfAll.summary();
+    for (const name of Object.keys(overAll) as (keyof LatencySummary)[]) {
+      figures[name] = higherOf(figures[name], overAll[name]);
     }
     return figures;
   }

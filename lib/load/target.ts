@@ -6,7 +6,7 @@ import { attemptHttp, type Fetch } from "../client/http.ts";
 import { lacksBatches } from "../client/multiplexer.ts";
 import { BATCH_PATH, BATCH_TYPE } from "../node_api/batch_limits.ts";
 import { askCluster } from "./ask_cluster.ts";
-import { httpSender, KEY_PLACE, urlOfKey, withoutRedirects } from "./http_sender.ts";
+import { httpSender, KEY_PLACEHOLDER, urlOfKey, withoutRedirects } from "./http_sender.ts";
 import type { LoadedCluster } from "./loaded_cluster.ts";
 import type { SendOperation } from "./sender.ts";
 import { storeSender } from "./store_sender.ts";
@@ -150,7 +150,7 @@ async function identify(
   secret: string | undefined,
 ): Promise<Identified> {
   const base = baseOf(url);
-  const isPattern = url.includes(KEY_PLACE);
+  const isPattern = url.includes(KEY_PLACEHOLDER);
   const asked = isPattern ? urlOfKey(url, "key-0") : `${base}/ring/key-0`;
   const answer = await attemptHttp(withoutRedirects(fetch), {
     method: "GET",

@@ -82,7 +82,7 @@ function overMidnight(cells: readonly TimeCell[], times: number[]): number[] {
  * Rewrites a time into a form that Chrono parses reliably. `seconds` is the amount that was removed
  * from the text, such as a fraction or a UTC offset, and must be added back.
  */
-function spelled(text: string, order: DateOrder): { rest: string; seconds: number } {
+function normalizedTime(text: string, order: DateOrder): { rest: string; seconds: number } {
   let seconds = 0;
   const rest = text.slice(0, 100).replace(/\s+/g, " ").replace(" @ ", " ").replace(
     /(?<=\d:\d\d.*) ?Z$/,
@@ -121,7 +121,7 @@ function componentsOf(text: string): ParsedComponents | undefined {
  * that the result is the same on every machine.
  */
 function secondsOf(text: string, order: DateOrder): number {
-  const { rest, seconds } = spelled(text, order);
+  const { rest, seconds } = normalizedTime(text, order);
   const [, hours, minutes, whole = 0] = CLOCK.exec(rest) ?? [];
   if (hours !== undefined) return 3_600 * +hours + 60 * Number(minutes) + +whole + seconds;
   const found = componentsOf(rest);

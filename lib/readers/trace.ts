@@ -137,9 +137,9 @@ function requestsIn(body: string, layout: Layout): Rows {
     const time = cells[at.time] ?? "";
     const key = cells[at.key] ?? "";
     const word = cells[at.operation] ?? "";
-    const flaw = isComment ? "a comment" : flawOf(word, key);
-    if (flaw !== null) {
-      counts.set(flaw, (counts.get(flaw) ?? 0) + 1);
+    const skipReason = isComment ? "a comment" : skipReasonOf(word, key);
+    if (skipReason !== null) {
+      counts.set(skipReason, (counts.get(skipReason) ?? 0) + 1);
       continue;
     }
     const act = actOf(word) as string;
@@ -153,12 +153,12 @@ function requestsIn(body: string, layout: Layout): Rows {
     }
   }
   const ranked = [...counts].sort((a, b) => b[1] - a[1]);
-  const skipped = ranked.map(([flaw, rows]) => `${plural(rows, "row")} with ${flaw}`);
+  const skipped = ranked.map(([skipReason, rows]) => `${plural(rows, "row")} with ${skipReason}`);
   return { requests, skipped, nearby };
 }
 
 /** Returns the reason why a row with this operation and key cannot be run, or null if it can. */
-function flawOf(word: string, key: string): string | null {
+function skipReasonOf(word: string, key: string): string | null {
   if (word === "") return "no operation";
   if (actOf(word) === undefined) return `the unknown operation '${word}'`;
   if (key === "") return "no key";

@@ -192,11 +192,13 @@ function kindOf(
   heads: readonly string[],
   prose: readonly string[],
 ): { kind: Kind; reason: string } {
-  const said = kindIn(heads) ?? kindIn(prose);
-  const kind = are ?? said;
+  const stated = kindIn(heads) ?? kindIn(prose);
+  const kind = are ?? stated;
   if (kind === undefined) throw new UnclearTripsError();
-  if (said === kind) return { kind, reason: "as the file says" };
-  const conflict = said === undefined ? "" : `, although the file says ${said.replace("-", " ")}`;
+  if (stated === kind) return { kind, reason: "as the file says" };
+  const conflict = stated === undefined
+    ? ""
+    : `, although the file says ${stated.replace("-", " ")}`;
   return { kind, reason: `as you have said${conflict}` };
 }
 

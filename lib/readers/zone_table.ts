@@ -237,7 +237,7 @@ function gridPairs(head: CsvLine, body: readonly CsvLine[], separator: string): 
     );
   const isUpper = changesBy(-1);
   const isLower = changesBy(1);
-  const isTurned = /\b(to|dest\w*|dst)\b.* (from|source|src)\b/.test(wordsOf(corner));
+  const isTransposed = /\b(to|dest\w*|dst)\b.* (from|source|src)\b/.test(wordsOf(corner));
   return body.flatMap((row) => {
     const { line, cells: [label = "", ...values] } = row;
     requireWidth(row, names.length + 1);
@@ -247,7 +247,7 @@ function gridPairs(head: CsvLine, body: readonly CsvLine[], separator: string): 
     }
     return values.flatMap((text, i) => {
       const name = names[isUpper ? i + gap : i] ?? "";
-      const [from, to] = isTurned ? [name, label] : [label, name];
+      const [from, to] = isTransposed ? [name, label] : [label, name];
       return name === "" && text === ""
         ? []
         : { line, from, to, text, head: corner + (/ ?[([][muµ]?s[)\]]$/.exec(name)?.[0] ?? "") };

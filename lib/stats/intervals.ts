@@ -10,18 +10,18 @@ export interface Estimate {
 }
 
 /** The z value of a two-sided 95% interval. */
-const USUAL = 1.96;
+const Z_95 = 1.96;
 /**
  * The z value of a two-sided 99.9% interval. It is for runs that compare dozens of figures, some of
  * which would fall outside their 95% intervals by chance.
  */
-export const SURE = 3.29;
+export const Z_999 = 3.29;
 
 /**
  * Returns `count / total` with Wilson's score interval (1927), which is also valid for shares of 0
  * and 1.
  */
-export function shareOf(count: number, total: number, z: number = USUAL): Estimate {
+export function shareOf(count: number, total: number, z: number = Z_95): Estimate {
   const middle = (count + z * z / 2) / (total + z * z);
   const half = z * Math.sqrt(count * (total - count) / total + z * z / 4) / (total + z * z);
   const low = count === 0 ? 0 : middle - half;
@@ -36,8 +36,8 @@ const STUDENT: readonly number[] = [12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.
  * Returns the two-sided 95% quantile of Student's t. Beyond the table, it uses the first term of
  * the Cornish-Fisher expansion, which is within 2% there.
  */
-function studentFactor(freedom: number): number {
-  return STUDENT[freedom - 1] ?? USUAL + (USUAL ** 3 + USUAL) / (4 * freedom);
+function studentFactor(degreesOfFreedom: number): number {
+  return STUDENT[degreesOfFreedom - 1] ?? Z_95 + (Z_95 ** 3 + Z_95) / (4 * degreesOfFreedom);
 }
 
 /**
@@ -48,12 +48,12 @@ function studentFactor(freedom: number): number {
 export function chanceOfDifference(lower: Estimate, higher: Estimate, runs: number): number {
   const error = Math.hypot(lower.high - lower.measured, higher.measured - higher.low) /
     studentFactor(runs - 1);
-  const freedom = 2 * (runs - 1);
+  const degreesOfFreedom = 2 * (runs - 1);
   // For even degrees of freedom, Student's distribution is a finite series in this angle.
-  const angle = Math.atan2(higher.measured - lower.measured, error * Math.sqrt(freedom));
+  const angle = Math.atan2(higher.measured - lower.measured, error * Math.sqrt(degreesOfFreedom));
   let sum = 0;
   let term = Math.sin(angle);
-  for (let i = 2; i <= freedom; i += 2) {
+  for (let i = 2; i <= degreesOfFreedom; i += 2) {
     sum += term;
     term *= Math.cos(angle) ** 2 * (i - 1) / i;
   }
@@ -70,10 +70,10 @@ export function chanceOfDifference(lower: Estimate, higher: Estimate, runs: numb
  * is biased.
  */
 export function overRuns(measured: number, runs: readonly number[]): Estimate {
-  const freedom = runs.length - 1;
-  if (freedom < 1) return { measured, low: NaN, high: NaN };
-  const variance = runs.reduce((sum, each) => sum + (each - measured) ** 2, 0) / freedom;
-  const half = studentFactor(freedom) * Math.sqrt(variance / runs.length);
+  const degreesOfFreedom = runs.length - 1;
+  if (degreesOfFreedom < 1) return { measured, low: NaN, high: NaN };
+  const variance = runs.reduce((sum, each) => sum + (each - measured) ** 2, 0) / degreesOfFreedom;
+  const half = studentFactor(degreesOfFreedom) * Math.sqrt(variance / runs.length);
   return { measured, low: measured - half, high: measured + half };
 }
 
@@ -87,11 +87,11 @@ export function overRuns(measured: number, runs: readonly number[]): Estimate {
  * The size of a burst is estimated from the spread, but is at least `burstMin`. So if no outage was
  * seen, the interval still allows for almost four.
  */
-export function upperEnd(measured: number, half: number, lumpMin: number = 0): number {
+export function upperEnd(measured: number, half: number, burstMin: number = 0): number {
   // A half width that exceeds the amount comes from having few runs, and is no evidence of larger
   // bursts.
   const bySpread = half < measured ? half ** 2 / measured : half;
-  const shift = Math.max(USUAL ** 2 * lumpMin, bySpread) / 2;
+  const shift = Math.max(Z_95 ** 2 * burstMin, bySpread) / 2;
   return measured + shift + Math.hypot(half, shift);
 }
 
@@ -100,7 +100,7 @@ export function upperEnd(measured: number, half: number, lumpMin: number = 0): n
  * number of samples below a quantile is binomial, so the interval's ends are the samples at two
  * ranks.
  */
-export function quantileOf(samples: readonly number[], share: number, z: number = USUAL): Estimate {
+export function quantileOf(samples: readonly number[], share: number, z: number = Z_95): Estimate {
   const sorted = Float64Array.from(samples).sort();
   const length = sorted.length;
   const half = z * Math.sqrt(length * share * (1 - share));
@@ -131,7 +131,7 @@ export function latencyOfSamples(
 /** The number of consecutive batches into which a run's samples are cut. */
 const BATCHES = 10;
 /** Student's t at 99.9% for the nine degrees of freedom that ten batches have. */
-const T_SURE = 4.78;
+const T_999 = 4.78;
 
 /**
  * Returns the mean and the 99th percentile of one run's latencies, with 99.9% intervals. The
@@ -143,10 +143,10 @@ export function latencyOfRun(samplesMs: readonly number[]): [mean: Estimate, p99
   const size = samplesMs.length / BATCHES;
   const batches = Array.from(
     { length: BATCHES },
-    (_, i) => latencyOfSamples(samplesMs.slice(i * size, (i + 1) * size), SURE),
+    (_, i) => latencyOfSamples(samplesMs.slice(i * size, (i + 1) * size), Z_999),
   );
   const widened = ({ measured, low, high }: Estimate, figure: number): Estimate => {
-    const spread = meanOf(batches.map((batch) => batch[figure]?.measured ?? NaN), T_SURE);
+    const spread = meanOf(batches.map((batch) => batch[figure]?.measured ?? NaN), T_999);
     const half = spread.high - spread.measured || 0;
     return {
       measured,
@@ -154,6 +154,6 @@ export function latencyOfRun(samplesMs: readonly number[]): [mean: Estimate, p99
       high: Math.max(high, measured + half),
     };
   };
-  const [mean, p99] = latencyOfSamples(samplesMs, SURE);
+  const [mean, p99] = latencyOfSamples(samplesMs, Z_999);
   return [widened(mean, 0), widened(p99, 1)];
 }

@@ -11,13 +11,13 @@ const FRACTION_BITS = 9;
  * The exponents of the shortest and the longest time: 2^-20 ms (a nanosecond) and 2^36 ms (two
  * years). Shorter times count as 0.
  */
-const OCTAVE_LEAST = -20;
-const OCTAVE_MOST = 36;
-const LEAST = 2 ** OCTAVE_LEAST;
-const MOST = 2 ** OCTAVE_MOST * (1 - 2 ** -52);
-const BUCKETS = (OCTAVE_MOST - OCTAVE_LEAST) << FRACTION_BITS;
+const OCTAVE_MIN = -20;
+const OCTAVE_MAX = 36;
+const VALUE_MIN = 2 ** OCTAVE_MIN;
+const VALUE_MAX = 2 ** OCTAVE_MAX * (1 - 2 ** -52);
+const BUCKETS = (OCTAVE_MAX - OCTAVE_MIN) << FRACTION_BITS;
 const SHIFT = 20 - FRACTION_BITS;
-const FIRST = (1023 + OCTAVE_LEAST) << FRACTION_BITS;
+const FIRST = (1023 + OCTAVE_MIN) << FRACTION_BITS;
 
 const double = new Float64Array(1);
 const halves = new Uint32Array(double.buffer);
@@ -105,7 +105,9 @@ export class QuantileSketch {
       const from = edgeOf(bucket);
       // The first bucket holds exactly 0 and the last one everything too large, so neither is
       // interpolated.
-      const part = bucket === 0 || value >= MOST ? 1 : (value - from) / (edgeOf(bucket + 1) - from);
+      const part = bucket === 0 || value >= VALUE_MAX
+        ? 1
+        : (value - from) / (edgeOf(bucket + 1) - from);
       return (below + here * part) / total;
     };
   }
@@ -118,14 +120,14 @@ export class QuantileSketch {
 }
 
 function bucketOf(value: number): number {
-  double[0] = Math.min(Math.max(value, LEAST), MOST);
+  double[0] = Math.min(Math.max(value, VALUE_MIN), VALUE_MAX);
   return ((halves[HIGH] as number) >>> SHIFT) - FIRST;
 }
 
 /** Returns the lower edge of a bucket. That of the first bucket is 0. */
 function edgeOf(bucket: number): number {
   if (bucket === 0) return 0;
-  const octave = (bucket >> FRACTION_BITS) + OCTAVE_LEAST;
+  const octave = (bucket >> FRACTION_BITS) + OCTAVE_MIN;
   const fraction = (bucket & ((1 << FRACTION_BITS) - 1)) / (1 << FRACTION_BITS);
   return 2 ** octave * (1 + fraction);
 }

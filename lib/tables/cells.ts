@@ -26,7 +26,7 @@ const GROUPED = /^[+-]?[1-9]\d{0,2}([.,'’\s])\d{3}(\1\d{3})*((?!\1)[.,]\d+)?$/
  * Matches a number like 1,250 or 1.250, whose single mark may be a decimal mark or a thousands
  * separator.
  */
-const EITHER = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/;
+const AMBIGUOUS_NUMBER = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/;
 
 /**
  * Returns a cell's number and its unit of time, or null if the cell is not a number. It also
@@ -43,12 +43,12 @@ export function quantityOf(cell: string): Quantity | null {
 }
 
 export const isQuantity = (cell: string): boolean => quantityOf(cell) !== null;
-export const isAmbiguous = (digits: string): boolean => EITHER.test(digits);
+export const isAmbiguous = (digits: string): boolean => AMBIGUOUS_NUMBER.test(digits);
 
 /** Returns the decimal mark that a number must be using, or null if the number fits both marks. */
 function markShownBy(digits: string): DecimalMark | null {
   const marks = digits.match(/[.,]/g);
-  if (marks === null || EITHER.test(digits)) return null;
+  if (marks === null || AMBIGUOUS_NUMBER.test(digits)) return null;
   const isGrouping = marks.length > 1 && marks[0] === marks.at(-1);
   return (marks.at(-1) === ",") !== isGrouping ? "comma" : "point";
 }
@@ -71,10 +71,10 @@ export function markOf(
   separator: string,
   kind: "times" | "loads",
 ): DecimalMark {
-  const open = cells.filter(({ digits }) => EITHER.test(digits));
+  const open = cells.filter(({ digits }) => AMBIGUOUS_NUMBER.test(digits));
   const ambiguous = open.find(({ digits }) => digits.includes(",")) ?? open[0];
   if (ambiguous === undefined) return "point";
-  const rest = cells.map(({ digits }) => digits).filter((digits) => !EITHER.test(digits));
+  const rest = cells.map(({ digits }) => digits).filter((digits) => !AMBIGUOUS_NUMBER.test(digits));
   const shown = markShownIn(rest);
   if (shown !== undefined) return shown;
   const mark = ambiguous.digits.includes(",") ? "comma" : "point";

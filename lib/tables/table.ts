@@ -123,7 +123,7 @@ export function readTable(text: string, known?: string): Table {
   const separator = known ?? declared?.[1] ?? separatorOf(body);
   const table = tableOf(() => rowsIn(body, separator), separator);
   if (separator === NONE) requireOneColumn(table);
-  return turned(table);
+  return transposed(table);
 }
 
 /**
@@ -364,7 +364,7 @@ function requireOneColumn({ firstRows: rows }: Table): void {
  * Turns latencies that run along rows into columns. That applies to a single row of numbers, and to
  * one labelled row for each leg. Any other table is returned as it is.
  */
-function turned(table: Table): Table {
+function transposed(table: Table): Table {
   const { head, firstRows: rows } = table;
   const [first] = rows;
   if (first === undefined || rows.length > 4) return table;
@@ -374,13 +374,13 @@ function turned(table: Table): Table {
   if (!isList && !(head === null && namesAllLegs(labels))) return table;
   const lists = rows.map((row) => isList ? filled(row) : row.cells);
   const length = Math.max(...lists.map((list) => list.length));
-  const turnedRows = Array.from(
+  const transposedRows = Array.from(
     { length },
     (_, i) => ({ line: first.line, cells: lists.map((list) => list[i] ?? "") }),
   );
-  const label = hasNumber(turnedRows[0] as CsvLine) ? null : turnedRows.shift() as CsvLine;
+  const label = hasNumber(transposedRows[0] as CsvLine) ? null : transposedRows.shift() as CsvLine;
   const title = head === null ? null : { line: head.line, cells: [filled(head).join(", ")] };
   const { separator, impliesPoint, titles, scan } = table;
-  const upright = tableOfRows(label ?? title, turnedRows, scan(() => {}));
+  const upright = tableOfRows(label ?? title, transposedRows, scan(() => {}));
   return { ...upright, separator, impliesPoint, titles };
 }

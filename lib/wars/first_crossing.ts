@@ -46,11 +46,11 @@ export function firstCrossingMs(
   if (sketch === null || quantile === 0) return 0;
   const stepMs = options.stepMs ?? quantile / STEPS;
   const consistent = sketch.distribution();
-  const staleMost = Math.floor(trials * (1 - share) + 1e-9);
+  const staleMax = Math.floor(trials * (1 - share) + 1e-9);
   let sum = 0;
   for (let sweep = 0; sweep < sweeps; sweep++) {
     let step = 0;
-    while (!crosses(1 - consistent(step * stepMs), trials, staleMost, random)) step++;
+    while (!crosses(1 - consistent(step * stepMs), trials, staleMax, random)) step++;
     sum += step * stepMs;
   }
   return sum / sweeps;

@@ -82,7 +82,7 @@ export function warsReport(
     writeP999: writes(P999),
     tVisibility999,
     tVisibility999FirstCrossing: firstCrossingMs(sketch, { share: P999 }, random),
-    pConsistent: (times ?? tellingTimes(tVisibility999)).map((t) => ({ t, p: consistent(t) })),
+    pConsistent: (times ?? plotTimes(tVisibility999)).map((t) => ({ t, p: consistent(t) })),
     kFreshness: VERSIONS.map((k) => ({ k, p: kFreshness(tally.n, r, w, k) })),
     monotonicReads: monotonicReads(tally.n, r, w, 1),
   };
@@ -92,7 +92,7 @@ export function warsReport(
  * Returns the times at which to plot the share of consistent reads: 0, then 1, 2 and 5 times powers
  * of ten, over the four decades that end just beyond `visibleMs`.
  */
-export function tellingTimes(visibleMs: number): number[] {
+export function plotTimes(visibleMs: number): number[] {
   const last = visibleMs > 0 ? Math.ceil(Math.log10(visibleMs) * 3 - 1e-9) + 1 : 3;
   const times = Array.from({ length: 12 }, (_, i) => {
     const step = last - 11 + i;

@@ -165,7 +165,7 @@ export class WarsTally {
    */
   sketchOf({ r, w }: Quorum): QuantileSketch | null {
     if (r + w > this.n) return null;
-    return studied(this.staleness.get(this.indexOf(r, w)), `R=${r} W=${w}`);
+    return requireSketch(this.staleness.get(this.indexOf(r, w)), `R=${r} W=${w}`);
   }
 
   /** Returns the tally's raw counts, which can be posted to another thread and merged there. */
@@ -191,7 +191,7 @@ export class WarsTally {
   }
 }
 
-function studied(sketch: QuantileSketch | undefined, what: string): QuantileSketch {
+function requireSketch(sketch: QuantileSketch | undefined, what: string): QuantileSketch {
   if (sketch === undefined) throw new RangeError(`${what} is not one of the pairs of this model`);
   return sketch;
 }
@@ -225,8 +225,8 @@ export class WarsEngine {
    * The largest R and the largest W whose staleness is measured. Answers beyond those ranks need
    * not be sorted.
    */
-  private readonly rMost: number;
-  private readonly wMost: number;
+  private readonly rMax: number;
+  private readonly wMax: number;
   /** The pairs of R and W whose staleness is measured, each with the sketch that collects it. */
   private readonly pairs: readonly (Quorum & { readonly sketch: QuantileSketch })[];
 
@@ -248,8 +248,8 @@ export class WarsEngine {
       const sketch = this.tally.sketchOf(pair);
       return sketch === null ? [] : [{ ...pair, sketch }];
     });
-    this.rMost = Math.max(1, ...this.pairs.map(({ r }) => r));
-    this.wMost = Math.max(1, ...this.pairs.map(({ w }) => w));
+    this.rMax = Math.max(1, ...this.pairs.map(({ r }) => r));
+    this.wMax = Math.max(1, ...this.pairs.map(({ w }) => w));
   }
 
   /** Runs the block of trials with this index, which determines its random numbers. */
@@ -262,8 +262,8 @@ export class WarsEngine {
       this.countAnswers(count);
       if (this.pairs.length === 0) continue;
       if (!this.ownLegs || this.remoteMs > 0) this.place(words);
-      if (this.rMost === 1 && this.wMost === 1) this.judgeFirst(count);
-      else this.judge(count);
+      if (this.rMax === 1 && this.wMax === 1) this.countStalenessOfFirstAnswers(count);
+      else this.countStaleness(count);
     }
   }
 
@@ -327,8 +327,8 @@ export class WarsEngine {
     return this.sameReplica ? 0 : trial % this.n;
   }
 
-  private judge(trials: number): void {
-    const { n, acked, responded, behind, pairs, rMost, wMost } = this;
+  private countStaleness(trials: number): void {
+    const { n, acked, responded, behind, pairs, rMax, wMax } = this;
     const [writeOut, writeBack, readOut, readBack] = this.legs as FourLegs;
     for (let trial = 0; trial < trials; trial++) {
       const from = trial * n;
@@ -336,12 +336,12 @@ export class WarsEngine {
         if (at === from + n) at = from;
         const arrives = writeOut[at] as number;
         const asked = readOut[at] as number;
-        insertAscending(acked, i, wMost, arrives + (writeBack[at] as number));
+        insertAscending(acked, i, wMax, arrives + (writeBack[at] as number));
         const responds = asked + (readBack[at] as number);
-        insertBoth(responded, behind, i, rMost, responds, arrives - asked);
+        insertBoth(responded, behind, i, rMax, responds, arrives - asked);
       }
       // From here on, behind[i] is the smallest W - R among the first i + 1 responses.
-      for (let i = 1; i < rMost; i++) {
+      for (let i = 1; i < rMax; i++) {
         behind[i] = Math.min(behind[i] as number, behind[i - 1] as number);
       }
       for (let i = 0; i < pairs.length; i++) {
@@ -355,7 +355,7 @@ export class WarsEngine {
    * Measures staleness for the special case that only R=W=1 is studied. Only the first answers
    * count then, so nothing is sorted.
    */
-  private judgeFirst(trials: number): void {
+  private countStalenessOfFirstAnswers(trials: number): void {
     const { n } = this;
     const [{ sketch }] = this.pairs as [(typeof this.pairs)[number]];
     const [writeOut, writeBack, readOut, readBack] = this.legs as FourLegs;

@@ -6,7 +6,7 @@ import published from "../experiments/data/pbs.json" with { type: "json" };
 import { firstCrossingMs } from "./first_crossing.ts";
 import { rankQuorums } from "./quorum_choice.ts";
 import { kFreshness, missProbability, monotonicReads } from "./quorum_formulas.ts";
-import { tellingTimes, warsReport } from "./report.ts";
+import { plotTimes, warsReport } from "./report.ts";
 import {
   allQuorums,
   BLOCK_TRIALS,
@@ -316,9 +316,9 @@ Deno.test("the quorums that meet a target come first, the fastest at the top", (
 });
 
 Deno.test("the times of a report show the whole rise", () => {
-  assert.deepEqual(tellingTimes(0).slice(0, 2), [0, 0.002]);
+  assert.deepEqual(plotTimes(0).slice(0, 2), [0, 0.002]);
   for (const visible of [0.003, 1, 1.96, 52, 1_364]) {
-    const times = tellingTimes(visible);
+    const times = plotTimes(visible);
     assert.equal(times.length, 13);
     assert.ok((times.at(-1) as number) > visible && (times.at(-3) as number) < visible * 5);
     assert.deepEqual(times, times.toSorted((a, b) => a - b));

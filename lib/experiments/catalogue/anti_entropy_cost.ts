@@ -21,8 +21,8 @@ const GIVE_UP_MS = 600_000;
 /** The time for which messages are counted in the case that no key differs. */
 const IDLE_MS = 4_000;
 /** The interval at which the experiment checks whether all owners hold equal copies. */
-const LOOK_MS = 5;
-const AT_ONCE = 32;
+const POLL_MS = 5;
+const CONCURRENT_WRITERS = 32;
 /**
  * The most tree comparisons that can walk to one differing key: the node that missed the key
  * compares with the two other nodes, and each of them compares with it.
@@ -111,7 +111,7 @@ export const ANTI_ENTROPY_COST = defineExperiment({
       function* writer(): Steps<void> {
         while (next < to) yield* cluster.put(node, `key-${next++}`, value, { w });
       }
-      for (let i = 0; i < AT_ONCE; i++) cluster.spawn(writer());
+      for (let i = 0; i < CONCURRENT_WRITERS; i++) cluster.spawn(writer());
       cluster.run();
     };
     const [first = "", , last = ""] = cluster.ids;
@@ -146,7 +146,7 @@ export const ANTI_ENTROPY_COST = defineExperiment({
       if (missed === 0) return cluster.nowMs < begunMs + IDLE_MS;
       return !isEqual() && cluster.nowMs < begunMs + GIVE_UP_MS;
     };
-    do cluster.runFor(LOOK_MS); while (shouldWait());
+    do cluster.runFor(POLL_MS); while (shouldWait());
     if (!isEqual()) throw new Error(`${missed} of ${keys} keys did not become equal`);
     simulation.tracer = null;
     const record = JSON.stringify(simulation.machine(0).disk.peek("key-0")).length;

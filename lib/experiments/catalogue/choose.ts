@@ -261,12 +261,12 @@ function checksOf(
   const isOver = (ms: number): boolean => ms > Number(p99Ms);
   const gapMax = LATENCY_GAP_MAX[engine === "live" ? engine : "simulated"];
   const agrees = (row: Row) => gapOf(row) <= (isTime(row) ? gapMax : SHARE_GAP_MAX);
-  const isTelling = (row: Row) => engine !== "live" || numberIn(row, "predicted") >= LIVE_MS_MIN;
+  const isLongEnough = (row: Row) => engine !== "live" || numberIn(row, "predicted") >= LIVE_MS_MIN;
   const tooShort = `times below ${LIVE_MS_MIN} ms are those of this machine`;
   // Whether a read overtakes a write depends on the delays of single messages. On real processes,
   // those must be longer than the machine's own delays for freshness to be checked.
   const isBrief = Math.max(W.mean() + remoteMs, far?.W.mean() ?? 0) < LIVE_MS_MIN / 2;
-  const over = slowest.filter(isTelling).filter((row) => isOver(numberIn(row, "measured")));
+  const over = slowest.filter(isLongEnough).filter((row) => isOver(numberIn(row, "measured")));
   const [unsure] = over.some((row) => isOver(low(row))) ? [] : over;
   const whyP99IsUnchecked = (): string => {
     if (p99Ms === "") return "no p99 was asked for";
@@ -302,13 +302,13 @@ function checksOf(
       reason: "that takes gets and puts",
     }),
     check("p99 is low enough, as far as the run can tell", {
-      about: unsure === undefined ? slowest.filter(isTelling) : [],
+      about: unsure === undefined ? slowest.filter(isLongEnough) : [],
       holds: (row) => !isOver(numberIn(row, "measured")),
       accepted: `at most ${p99Ms} ms`,
       reason: whyP99IsUnchecked(),
     }),
     check("latencies are as predicted", {
-      about: predicted.filter(isTime).filter(isTelling),
+      about: predicted.filter(isTime).filter(isLongEnough),
       holds: agrees,
       accepted: `at most ${100 * gapMax}%`,
       reason: tooShort,

@@ -9,7 +9,7 @@ import { type Operation, precedes } from "../../simulation/workload/history.ts";
 import type { Engine } from "../experiment.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { type Advice, p99Of, type Shape } from "../../choose/advice.ts";
-import { type Estimate, latencyOfRun, shareOf, SURE } from "../../stats/intervals.ts";
+import { type Estimate, latencyOfRun, shareOf, Z_999 } from "../../stats/intervals.ts";
 import { stepsPerSecondOf } from "../../choose/load.ts";
 import { isLost, type Question } from "../../choose/question.ts";
 import { nameOf, zonesOf } from "../../choose/words.ts";
@@ -169,19 +169,19 @@ export function figuresOf(
       returned.includes(putsOf.get(key)?.id ?? 0)
     );
     const refusedOf = (requests: readonly Operation[]): Estimate =>
-      shareOf(requests.filter(hasError).length, requests.length, SURE);
+      shareOf(requests.filter(hasError).length, requests.length, Z_999);
     const { found = 0, excused = 0 } = checks.find(({ name }) => name === "no-lost-write") ?? {};
     return {
       getMeanMs,
       getP99Ms,
       putMeanMs,
       putP99Ms,
-      fresh: shareOf(fresh.length, readBacks.length, SURE),
+      fresh: shareOf(fresh.length, readBacks.length, Z_999),
       refused: refusedOf(offered),
       getRefused: refusedOf(offered.filter(({ kind }) => kind === "get")),
       putRefused: refusedOf(offered.filter(({ kind }) => kind === "put")),
       ...phase > 0 &&
-        { kept: shareOf(acknowledged.length - found - excused, acknowledged.length, SURE) },
+        { kept: shareOf(acknowledged.length - found - excused, acknowledged.length, Z_999) },
     };
   });
 }

@@ -157,12 +157,12 @@ export const DELTA_P = defineExperiment({
   },
   points: ({ quorums, latencies, repair }) =>
     latencies.flatMap((latency) =>
-      quorums.flatMap((quorum) => repair.map((mends) => ({ latency, quorum, mends })))
+      quorums.flatMap((quorum) => repair.map((repairKind) => ({ latency, quorum, repairKind })))
     ),
-  async run({ latency, quorum, mends }, values, context) {
+  async run({ latency, quorum, repairKind }, values, context) {
     const { nodes, times, versions } = values;
     const quorums = quorumsOf(quorum);
-    const config = repairConfig(mends);
+    const config = repairConfig(repairKind);
     const plan = { nodes, quorums, latency, timesMs: times, versions, config };
     const found: TimedReads = context.engine === "live"
       ? await liveTimedReads({ ...plan, trials: values.liveTrials, concurrency: 8 }, context)
@@ -178,11 +178,11 @@ export const DELTA_P = defineExperiment({
     }))
       .toSorted((a, b) => a.t - b.t);
     const t99 = tVisibilityMs(curve, 0.99);
-    const line = mends === "none" ? quorum : `${quorum} ${mends}`;
+    const line = repairKind === "none" ? quorum : `${quorum} ${repairKind}`;
     const rows = found.times.map((at): Row => ({
       latency,
       quorums: quorum,
-      repair: mends,
+      repair: repairKind,
       line,
       t: at.t,
       latest: rounded(100 * shareWithin(at, 1)),
@@ -216,7 +216,7 @@ export const DELTA_P = defineExperiment({
         rows.filter((row) => row.latency === latency && row.line === name)
           .toSorted((a, b) => numberIn(a, "t") - numberIn(b, "t"));
       return [
-        ...lines.flatMap((name) => courseChecks(latency, name, ofLine(name))),
+        ...lines.flatMap((name) => curveChecks(latency, name, ofLine(name))),
         ...orderChecks(latency, lines, (name) => ofLine(name)[0]),
       ];
     });
@@ -233,7 +233,7 @@ export const DELTA_P = defineExperiment({
   },
 });
 
-function courseChecks(latency: string, name: string, line: readonly Row[]): Check[] {
+function curveChecks(latency: string, name: string, line: readonly Row[]): Check[] {
   const { n, r, w } = quorumsOf(`${line[0]?.quorums}`);
   const shares = line.map((row) => numberIn(row, "latest"));
   if (r + w > n) {
@@ -289,8 +289,8 @@ function orderChecks(
   if (![NORMAL, UNIFORM].includes(latency) || atZero("4/1/1")?.t !== 0) return [];
   const shares = PUBLISHED_ORDER.map((quorum) => numberIn(atZero(quorum), "latest"));
   const isOrdered = shares.every((p, i) => i === 0 || p >= (shares[i - 1] as number));
-  const told = PUBLISHED_ORDER.map((quorum, i) => `${quorum} ${shares[i]}%`).join(" ≤ ");
+  const measured = PUBLISHED_ORDER.map((quorum, i) => `${quorum} ${shares[i]}%`).join(" ≤ ");
   return [
-    checkThat(`${latency}: the published order at t = 0`, isOrdered, told, "that order"),
+    checkThat(`${latency}: the published order at t = 0`, isOrdered, measured, "that order"),
   ];
 }

@@ -23,7 +23,7 @@ const RULES = ["by-the-clock", "by-everybody's-word"] as const;
 const SETTLE_MS = 120_000;
 /** The time that a returned node is given to fetch the tombstones by anti-entropy. */
 const CATCH_UP_MS = 20_000;
-const AT_ONCE = 16;
+const CONCURRENT_CLIENTS = 16;
 
 export const EARLY_REAPING = defineExperiment({
   name: "early-reaping",
@@ -99,18 +99,20 @@ export const EARLY_REAPING = defineExperiment({
       },
     });
     const { simulation } = cluster;
-    const sleeper = cluster.ids.at(-1) as string;
-    const living = cluster.ids.slice(0, -1);
+    const downNode = cluster.ids.at(-1) as string;
+    const runningNodes = cluster.ids.slice(0, -1);
     const names: string[] = [];
     for (let i = 0; names.length < keys; i++) {
-      if (cluster.primaries(`key-${i}`).includes(sleeper)) names.push(`key-${i}`);
+      if (cluster.primaries(`key-${i}`).includes(downNode)) names.push(`key-${i}`);
     }
     const each = (act: (key: string, node: string) => Steps<void>) => {
       let next = 0;
       function* worker(node: string): Steps<void> {
         for (let key = names[next++]; key !== undefined; key = names[next++]) yield* act(key, node);
       }
-      for (let i = 0; i < AT_ONCE; i++) cluster.spawn(worker(living[i % living.length] as string));
+      for (let i = 0; i < CONCURRENT_CLIENTS; i++) {
+        cluster.spawn(worker(runningNodes[i % runningNodes.length] as string));
+      }
       cluster.run();
     };
     each(function* (key, node) {
@@ -118,7 +120,7 @@ export const EARLY_REAPING = defineExperiment({
     });
     cluster.runFor(10_000);
     const downMs = times * graceMs;
-    simulation.inject({ kind: "crash", atMs: cluster.nowMs, node: sleeper, downMs });
+    simulation.inject({ kind: "crash", atMs: cluster.nowMs, node: downNode, downMs });
     const backMs = cluster.nowMs + downMs;
     let deleted = 0;
     each(function* (key, node) {

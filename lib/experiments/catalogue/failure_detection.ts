@@ -201,7 +201,7 @@ export const FAILURE_DETECTION = defineExperiment({
         checkThat(
           `${intervalMs} ms: time to notice, phi ${first.phi} → ${last.phi}`,
           lateMs > (isWide ? 1.5 : 1) * soonMs,
-          `${told(soonMs)} → ${told(lateMs)}`,
+          `${timeText(soonMs)} → ${timeText(lateMs)}`,
           isWide ? "later by more than half" : "later",
         ),
         checkThat(
@@ -216,7 +216,7 @@ export const FAILURE_DETECTION = defineExperiment({
   },
 });
 
-function told(ms: number): string {
+function timeText(ms: number): string {
   return Number.isNaN(ms) ? "never" : `${ms} ms`;
 }
 

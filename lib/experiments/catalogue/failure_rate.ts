@@ -28,7 +28,7 @@ import { statedLoad } from "./stated_load.ts";
  * Two percentiles that differ by less than this share count as equal, because the histogram rounds
  * them.
  */
-const ALIKE = 0.01;
+const EQUAL_WITHIN = 0.01;
 const SPAN = "a rate that delays almost no put, and one that delays over 5% of them";
 
 const PARAMETERS = {
@@ -182,9 +182,9 @@ export const FAILURE_RATE: Experiment = defineExperiment({
       ...checks,
       checkThat(
         `the 99th percentile grows ${rates}`,
-        busy > calm * (1 + ALIKE),
+        busy > calm * (1 + EQUAL_WITHIN),
         `${calm} → ${busy} ms`,
-        `longer by more than ${100 * ALIKE}%`,
+        `longer by more than ${100 * EQUAL_WITHIN}%`,
       ),
       checkThat(
         `the share of acknowledged puts falls ${rates}`,

@@ -157,8 +157,13 @@ export const HOT_KEYS: Experiment = defineExperiment({
             column,
           )
         ) as [number, number];
-        const told = `${even} → ${hot} ${unit}`;
-        return checkThat(`${quorum}: ${claim}`, hot > even, told, "higher than with uniform keys");
+        const measured = `${even} → ${hot} ${unit}`;
+        return checkThat(
+          `${quorum}: ${claim}`,
+          hot > even,
+          measured,
+          "higher than with uniform keys",
+        );
       };
       // If every node holds every key, hot keys load all nodes equally.
       if (quorumsOf(quorum).n === values.nodes) return [];

@@ -234,7 +234,7 @@ function runTrial(trial: Trial, { adds, skewMs, thinkMs }: Timing, random: Seede
       yield* cluster.sleep(-Math.log(1 - own.float()) * thinkMs);
     }
   }
-  function* part(): Steps<void> {
+  function* partitionThenHeal(): Steps<void> {
     while (next < adds / 10) yield* cluster.sleep(5);
     const minority = twoWithOneOwner(cluster, key);
     const majority = cluster.ids.filter((id) => !minority.includes(id));
@@ -252,7 +252,7 @@ function runTrial(trial: Trial, { adds, skewMs, thinkMs }: Timing, random: Seede
     healed = true;
   }
   let last: Set<number> = new Set();
-  function* judge(): Steps<void> {
+  function* readFinalSet(): Steps<void> {
     while (next < adds || !healed) yield* cluster.sleep(100);
     yield* cluster.sleep(HEAL_MS);
     const read = yield* cluster.get(cluster.primaries(key)[0] as string, key, { r: 3 });
@@ -262,8 +262,8 @@ function runTrial(trial: Trial, { adds, skewMs, thinkMs }: Timing, random: Seede
     last = unionOf(read.values);
   }
   for (let i = 0; i < NODES; i++) cluster.spawn(client(i, random.child(`client ${i}`)));
-  if (trial.partitioned) cluster.spawn(part());
-  cluster.spawn(judge());
+  if (trial.partitioned) cluster.spawn(partitionThenHeal());
+  cluster.spawn(readFinalSet());
   cluster.run();
   return {
     acknowledged: acknowledged.size,

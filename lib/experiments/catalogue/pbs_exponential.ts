@@ -13,7 +13,7 @@ import {
   type Row,
 } from "../experiment.ts";
 import { decimals, integer, requireAtMost } from "../../config/parameters.ts";
-import { tellingTimes } from "../../wars/report.ts";
+import { plotTimes } from "../../wars/report.ts";
 import { WARS_N_MAX } from "../../wars/wars.ts";
 import { trendChecks } from "./trend.ts";
 import { shareSlack, TRIALS_BOUNDS, warsTrials } from "./wars_trials.ts";
@@ -101,7 +101,7 @@ export const PBS_EXPONENTIAL = defineExperiment({
       context,
     );
     const t999 = tally.tVisibilityMs(quorum, 0.999);
-    const pConsistent = tellingTimes(t999).slice(1).map((t): Row => ({
+    const pConsistent = plotTimes(t999).slice(1).map((t): Row => ({
       wRate: `${wRate}`,
       t,
       p: rounded(tally.pConsistent(quorum, t)),

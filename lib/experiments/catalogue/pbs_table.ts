@@ -15,7 +15,7 @@ import {
 } from "../experiment.ts";
 import { choice, integer, latencies } from "../../config/parameters.ts";
 import { compare } from "../report/result.ts";
-import { tellingTimes, warsReport } from "../../wars/report.ts";
+import { plotTimes, warsReport } from "../../wars/report.ts";
 import { allQuorums, WARS_COORDINATORS, WARS_N_MAX } from "../../wars/wars.ts";
 import { TRIALS_BOUNDS, warsTrials } from "./wars_trials.ts";
 
@@ -133,7 +133,7 @@ export const PBS_TABLE = defineExperiment({
       });
       if (quorum.r + quorum.w > n) continue;
       const name = `R=${quorum.r} W=${quorum.w}`;
-      for (const t of tellingTimes(report.tVisibility999).slice(1)) {
+      for (const t of plotTimes(report.tVisibility999).slice(1)) {
         pConsistent.push({ profile, quorum: name, t, p: rounded(tally.pConsistent(quorum, t)) });
       }
     }

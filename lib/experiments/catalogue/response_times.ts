@@ -28,7 +28,7 @@ import { PUTS_THEN_GETS, WORKLOAD_PARAMETERS, workloadOf } from "../workload/wor
  * Two mean latencies that differ by less than this share count as equal. With constant delays,
  * waiting for three replicas takes no longer than waiting for two.
  */
-const ALIKE = 0.01;
+const EQUAL_WITHIN = 0.01;
 
 export const RESPONSE_TIMES = defineExperiment({
   name: "response-times",
@@ -174,8 +174,8 @@ function orderChecks(rows: readonly Row[], n: number, operation: "get" | "put"):
   if (pairs.length === 0) return [];
   return [checkThat(
     `N=${n}: ${operation}s that wait for more owners are no faster, on average`,
-    pairs.every(({ less, more }) => more.mean >= less.mean * (1 - ALIKE)),
+    pairs.every(({ less, more }) => more.mean >= less.mean * (1 - EQUAL_WITHIN)),
     means.map((each) => `${quorum.toUpperCase()}=${each[quorum]}: ${each.mean} ms`).join(", "),
-    `never shorter by more than ${100 * ALIKE}%`,
+    `never shorter by more than ${100 * EQUAL_WITHIN}%`,
   )];
 }

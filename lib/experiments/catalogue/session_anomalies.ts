@@ -8,7 +8,7 @@
  */
 import { listed } from "../../text/format.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import type { ReadDone, SimulatedCluster, Steps } from "../engines/simulated_cluster.ts";
+import type { SimulatedCluster, SimulatedRead, Steps } from "../engines/simulated_cluster.ts";
 import { crash, liveNode, NOTICED_MS, resilientCluster } from "../engines/simulated_outage.ts";
 import {
   checkAtMost,
@@ -251,7 +251,7 @@ export const SESSION_ANOMALIES = defineExperiment({
 const percent = (share: number): number => rounded(100 * share, 3);
 
 /** Returns the highest version number that a get returned, or 0 if the key was absent. */
-const newestOf = ({ values }: ReadDone): number =>
+const newestOf = ({ values }: SimulatedRead): number =>
   Math.max(0, ...values.map((value) => Number(atob(value))));
 
 function runSessions(
@@ -281,7 +281,7 @@ function runSessions(
     return begun++ < operations ? liveNode(cluster, own) : undefined;
   }
   function* writer(key: string, own: SeededRandom): Steps<void> {
-    let context: ReadDone["context"] = null;
+    let context: SimulatedRead["context"] = null;
     for (let turn = 1;; turn++) {
       const node = yield* nextNode(own);
       if (node === undefined) return;

@@ -231,7 +231,7 @@ function errorChecks(row: Row, consistentMost: number, latencyMost: number): Che
   ];
 }
 
-interface Found {
+interface Measurement {
   readonly curve: readonly {
     readonly t: number;
     readonly p: number;
@@ -259,7 +259,7 @@ function simulated(
   timesMs: readonly number[],
   { nodes, trials }: Values<typeof PARAMETERS>,
   { seed, onProgress }: PointContext,
-): Found {
+): Measurement {
   const found = simulateTimedReads({
     nodes,
     quorums,
@@ -270,7 +270,11 @@ function simulated(
     onProgress,
   });
   // Timers are exact in virtual time, so every read began exactly at its planned time.
-  const curve = seen(found).map((at) => ({ t: at.t, p: shareWithin(at, 1), age: [at.t] }));
+  const curve = timesWithReads(found).map((at) => ({
+    t: at.t,
+    p: shareWithin(at, 1),
+    age: [at.t],
+  }));
   return { ...factsOf(found), curve, scale: 1 };
 }
 
@@ -280,7 +284,7 @@ async function live(
   timesMs: readonly number[],
   { nodes, liveTrials: trials, liveScale: scale, liveRate }: Values<typeof PARAMETERS>,
   context: PointContext,
-): Promise<Found> {
+): Promise<Measurement> {
   // A trial lasts until its last read. Longer trials need a higher concurrency for the same rate.
   const lastsSeconds = Math.max(...timesMs) * scale / MS_PER_SECOND;
   const concurrency = Math.min(CONCURRENCY_MAX, Math.max(1, Math.ceil(liveRate * lastsSeconds)));
@@ -293,7 +297,7 @@ async function live(
     timesMs: timesMs.map((t) => t * scale),
   };
   const found = await liveTimedReads(plan, context);
-  const curve = seen(found).map((at) => ({
+  const curve = timesWithReads(found).map((at) => ({
     t: at.t / scale,
     p: shareWithin(at, 1),
     age: at.agesMs.map((ageMs) => ageMs / scale),
@@ -302,7 +306,7 @@ async function live(
 }
 
 /** Returns the results of the planned times at which at least one read succeeded. */
-function seen({ times }: TimedReads) {
+function timesWithReads({ times }: TimedReads) {
   return times.filter(({ reads }) => reads > 0);
 }
 
@@ -320,8 +324,8 @@ function latencyErrors(
   scale: number,
 ): number[] {
   // A percentile with only a few samples beyond it is mostly noise, and is skipped.
-  const told = PERCENTS.filter((percent) => recorder.count * (1 - percent / 100) >= BEYOND_MIN);
-  return told.flatMap((percent) => {
+  const reliable = PERCENTS.filter((percent) => recorder.count * (1 - percent / 100) >= BEYOND_MIN);
+  return reliable.flatMap((percent) => {
     const expected = model(percent / 100);
     // The model's quantile sketch reports a latency of 0 as less than 0.0001 ms. That happens when
     // only the coordinator's own copy is needed.

@@ -23,7 +23,7 @@ import {
   quorums,
   quorumsOf,
 } from "../../config/parameters.ts";
-import { type Judged, pLatestByAge, shareWithin } from "../figures/staleness.ts";
+import { pLatestByAge, type ReadStaleness, shareWithin } from "../figures/staleness.ts";
 import { NOTICED_MS, RESILIENT } from "../engines/simulated_outage.ts";
 import { crashes, GETS_AND_PUTS, measureLoad } from "../engines/scenario_load.ts";
 import type { Figure } from "../figures/figures.ts";
@@ -145,9 +145,13 @@ export const TUNING = defineExperiment({
       },
       faults: crashes(failuresPerSecond, downMs, NOTICED_MS),
     };
-    const ofRuns: Judged[][] = [];
-    const { all } = await measureLoad(load, context, (run) => ofRuns.push(judgedReads(run)));
-    const reads = ofRuns.flat();
+    const readsPerRun: ReadStaleness[][] = [];
+    const { all } = await measureLoad(
+      load,
+      context,
+      (run) => readsPerRun.push(stalenessOfReads(run)),
+    );
+    const reads = readsPerRun.flat();
     const within = (figure: Figure): Row => {
       const { measured, low, high } = all.estimate(figure);
       const half = Math.max(high - measured, measured - low);
@@ -205,7 +209,7 @@ export const TUNING = defineExperiment({
  * Returns an entry for each get that began after an acknowledged put of its key: the time since the
  * last such put, and how many of those puts the get missed.
  */
-function judgedReads({ operations, causality, stale }: MeasuredRun): Judged[] {
+function stalenessOfReads({ operations, causality, stale }: MeasuredRun): ReadStaleness[] {
   return operations.flatMap(({ id, kind, outcome, key, startedAt, returned }) => {
     if (kind !== "get" || outcome !== "ok") return [];
     const puts = causality.byKey.get(key)?.puts.filter((put) =>

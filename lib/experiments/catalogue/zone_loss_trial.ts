@@ -76,17 +76,17 @@ export class ZoneLossTrial {
 
   run(): Row {
     const { cluster, cluster: { simulation }, counts, acknowledged, settings: { writes } } = this;
-    const doomed = cluster.ids.filter((id) => this.zoneOf.get(id) === LOST_ZONE);
-    const others = cluster.ids.filter((id) => !doomed.includes(id));
+    const lostZoneNodes = cluster.ids.filter((id) => this.zoneOf.get(id) === LOST_ZONE);
+    const others = cluster.ids.filter((id) => !lostZoneNodes.includes(id));
     cluster.runFor(WARM_UP_MS);
     if (this.variant.situation === "node-down") {
       simulation.inject({ kind: "crash", atMs: 0, node: others[0] as string, downMs: FOREVER_MS });
     } else if (this.variant.situation === "cut-off") {
-      const groups = [doomed, others];
+      const groups = [lostZoneNodes, others];
       simulation.inject({ kind: "partition", atMs: 0, forMs: FOREVER_MS, groups, how: "drop" });
     }
     this.offer((i) => this.writeBefore(`before-${i}`));
-    for (const id of doomed) {
+    for (const id of lostZoneNodes) {
       simulation.processes.destroy(simulation.machine(simulation.indexOf(id)));
     }
     this.offer((i) => this.askAfter(`after-${i}`));

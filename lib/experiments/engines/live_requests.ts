@@ -8,7 +8,7 @@ import type { ReplicaTrace } from "../../dynamo/types/client_messages.ts";
 import type { RequestOutcome } from "../workload/tally.ts";
 import type { LiveCluster } from "./live_cluster.ts";
 
-export interface LiveDone {
+export interface LiveResult {
   readonly outcome: RequestOutcome;
   readonly tookMs: number;
   readonly context: string | null;
@@ -17,7 +17,7 @@ export interface LiveDone {
 /**
  * The result of a get, with the siblings and the details about each replica that the node reports.
  */
-interface LiveRead extends LiveDone {
+interface LiveRead extends LiveResult {
   /** The values returned, as text, with their dots; empty for an absent key. */
   readonly siblings: readonly {
     readonly value: string;
@@ -48,7 +48,7 @@ export async function livePut(
   key: string,
   value: string | Uint8Array<ArrayBuffer>,
   context: string | null = null,
-): Promise<LiveDone> {
+): Promise<LiveResult> {
   const headers: Record<string, string> = { "content-type": "text/plain" };
   if (context !== null) headers["x-dynamo-context"] = context;
   const body = typeof value === "string" ? new TextEncoder().encode(value) : value;
@@ -59,7 +59,10 @@ export async function livePut(
 }
 
 /** Sends a plain get, as an application would, and reports whether the key was found. */
-export async function liveGet(url: string, key: string): Promise<LiveDone & { isFound: boolean }> {
+export async function liveGet(
+  url: string,
+  key: string,
+): Promise<LiveResult & { isFound: boolean }> {
   const { response, tookMs } = await timed({ method: "GET", url: urlOf(url, key) });
   const context = response?.headers.get("x-dynamo-context") ?? null;
   const isFound = isRead(response) && response.status !== 404;
@@ -85,7 +88,7 @@ export async function liveUpdate(
   url: string,
   key: string,
   change: (values: readonly string[]) => string,
-): Promise<LiveDone> {
+): Promise<LiveResult> {
   const read = await liveRead(url, key);
   if (read.outcome !== "ok") return read;
   const put = await livePut(

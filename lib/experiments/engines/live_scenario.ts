@@ -6,7 +6,7 @@ import type { HoldFault } from "../../faults/faults.ts";
 import type { CheckResult } from "../../simulation/checkers/mod.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { History } from "../../simulation/workload/history.ts";
-import { lackingSetting } from "../figures/recovery_timer.ts";
+import { disabledRepair } from "../figures/recovery_timer.ts";
 import { NOT_TIMED, type Timing } from "../figures/timing.ts";
 import type { WorkReading } from "../figures/work.ts";
 
@@ -68,7 +68,7 @@ export class RepairWait {
     isUnderWay: () => boolean,
   ): Timing | null {
     const { config, convergeWithinMs } = this.scenario;
-    const lacking = lackingSetting(config, hasHints ? "hints" : "gap");
+    const lacking = disabledRepair(config, hasHints ? "hints" : "gap");
     if (atMs >= convergeWithinMs) return lacking ?? NOT_TIMED.late;
     if (config.antiEntropyIntervalMs > 0 || (hasHints && config.hintedHandoff)) return null;
     // No background repair is on, so only work that is already in progress, such as the refill of a

@@ -9,7 +9,7 @@ import type { PointContext } from "../experiment.ts";
 import { StalenessHistory } from "../figures/staleness.ts";
 import { type AtTime, repliesOf, TimedReads } from "../workload/timed_reads.ts";
 import type { LiveCluster } from "./live_cluster.ts";
-import { type LiveDone, livePut, liveRead, primariesOf } from "./live_requests.ts";
+import { livePut, liveRead, type LiveResult, primariesOf } from "./live_requests.ts";
 
 interface LiveTimedReadsPlan {
   readonly nodes: number;
@@ -33,7 +33,7 @@ const WARM_UP = 400;
  * The cluster's default settings for timed reads: long timeouts, so that a coordinator never gives
  * up on a slow replica, and no repair.
  */
-const UNHURRIED: Partial<ClusterConfig> = {
+const LONG_TIMEOUTS: Partial<ClusterConfig> = {
   timeoutMs: 60_000,
   patienceMs: 60_000,
   sloppy: false,
@@ -53,7 +53,7 @@ export async function liveTimedReads(
     nodes,
     latency,
     seed: `${context.seed}`,
-    config: { ...quorums, ...UNHURRIED, ...config },
+    config: { ...quorums, ...LONG_TIMEOUTS, ...config },
   });
   try {
     return await new LiveTrials(cluster, plan, context).run();
@@ -95,7 +95,7 @@ class LiveTrials {
     let context: string | null = null;
     let ackedMs = 0;
     for (let version = 1; version <= versions; version++) {
-      const done: LiveDone = await livePut(this.one(owners), key, `${version}`, context);
+      const done: LiveResult = await livePut(this.pickUrl(owners), key, `${version}`, context);
       ackedMs = performance.now();
       if (done.outcome !== "ok") {
         found.failed++;
@@ -117,7 +117,7 @@ class LiveTrials {
   ): Promise<void> {
     if (at.t > 0) await sleepUntil(ackedMs + at.t);
     const startedMs = performance.now();
-    const done = await liveRead(this.one(owners), key);
+    const done = await liveRead(this.pickUrl(owners), key);
     if (done.outcome !== "ok") {
       found.failed++;
       return;
@@ -133,7 +133,7 @@ class LiveTrials {
     if (judged !== null) found.note(at, judged);
   }
 
-  private one(urls: readonly string[]): string {
+  private pickUrl(urls: readonly string[]): string {
     return urls[Math.floor(this.context.random.float() * urls.length)] as string;
   }
 }

@@ -11,7 +11,7 @@ import { modified, textOfValue } from "../workload/values.ts";
 import { runLoad } from "../workload/wall_clock_load.ts";
 import { loadsOf, type Tallies, type WorkloadPlan } from "../workload/workload_plan.ts";
 import type { LiveCluster } from "./live_cluster.ts";
-import { type LiveDone, liveGet, livePut, liveUpdate } from "./live_requests.ts";
+import { liveGet, livePut, type LiveResult, liveUpdate } from "./live_requests.ts";
 
 /**
  * Starts a cluster, runs the workload and stops the cluster. Rejects when the signal is aborted.
@@ -67,7 +67,7 @@ class Session {
     return done.outcome;
   }
 
-  private send(operation: Operation, key: string, value: Uint8Array): Promise<LiveDone> {
+  private send(operation: Operation, key: string, value: Uint8Array): Promise<LiveResult> {
     const { nodes } = this.cluster;
     const url = nodes[Math.floor(this.random.float() * nodes.length)]?.url ?? "";
     const text = textOfValue(value);

@@ -11,20 +11,20 @@ import { areEqual, divergentKeys, hasHints, holdingsOf } from "../../simulation/
 import { Run } from "../../simulation/run.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { PointContext } from "../experiment.ts";
-import { lackingSetting, type Obstacle } from "../figures/recovery_timer.ts";
+import { disabledRepair, type Obstacle } from "../figures/recovery_timer.ts";
 import { NOT_TIMED, type Timing } from "../figures/timing.ts";
 import { type Extent, RepairWait, type ScenarioOutcome, shareDone } from "./live_scenario.ts";
 import {
   isChanging,
   isCopying,
   PRECISION,
-  requireUnbroken,
   SimulatedRecovery,
+  throwIfRunCrashed,
 } from "./simulated_recovery.ts";
 import { SimulatedWork } from "./simulated_work.ts";
 
 /** The number of simulator steps between two reports of progress. */
-const STEPS = 20_000;
+const STEPS_PER_REPORT = 20_000;
 
 export async function outcomeOf(
   scenario: Scenario,
@@ -42,16 +42,16 @@ export async function outcomeOf(
   const watcher = extent === "all" ? new SimulatedRecovery(run) : null;
   for (let steps = 1; driver.phase === "safety" && !run.isDone; steps++) {
     meter.readIfDue();
-    watcher?.lookIfDue();
+    watcher?.pollIfDue();
     run.step();
-    if (steps % STEPS !== 0) continue;
+    if (steps % STEPS_PER_REPORT !== 0) continue;
     context.signal.throwIfAborted();
     context.onProgress(shareDone(scenario, history));
   }
   meter.read();
   const convergence = watcher === null ? NOT_TIMED.unasked : timeRepair(run, watcher);
   const work = meter.end();
-  requireUnbroken(run);
+  throwIfRunCrashed(run);
   const recovery = watcher?.end() ?? NOT_TIMED.unasked;
   const checks = extent === "load" ? [] : checkLosses(run, context.signal);
   const holdsFelt = run.simulation.faults.holds.felt;
@@ -65,11 +65,11 @@ export async function outcomeOf(
  * learn which writes the context of a refusal covers.
  */
 export function needsRecord({ faults, workload }: Scenario): boolean {
-  return faults.some(mayTakeCopies) || workload.kind === "script";
+  return faults.some(mayLoseOrMoveCopies) || workload.kind === "script";
 }
 
 /** Returns true if the fault may make an owner lose a record, or give a key different owners. */
-function mayTakeCopies(fault: Fault): boolean {
+function mayLoseOrMoveCopies(fault: Fault): boolean {
   const { destroys, group } = FAULTS[fault.kind];
   return destroys || group === "membership" || (fault.kind === "kill" && fault.torn > 0);
 }
@@ -82,14 +82,14 @@ function mayTakeCopies(fault: Fault): boolean {
  */
 function checkLosses(run: Run, signal: AbortSignal): CheckResult[] {
   const { scenario, driver } = run;
-  if (scenario.config.mode === "dvv" && !scenario.faults.some(mayTakeCopies)) {
+  if (scenario.config.mode === "dvv" && !scenario.faults.some(mayLoseOrMoveCopies)) {
     while (driver.hasPending && !run.isDone) run.step();
-    requireUnbroken(run);
+    throwIfRunCrashed(run);
     const checks = runCheckers(scenario, run.evidence(), [noLostWrite]);
     if (checks.every(({ found }) => found === 0)) return checks;
   }
-  while (!run.advance(STEPS)) signal.throwIfAborted();
-  requireUnbroken(run);
+  while (!run.advance(STEPS_PER_REPORT)) signal.throwIfAborted();
+  throwIfRunCrashed(run);
   return runCheckers(scenario, run.evidence(), [noLostWrite, equalOwners]);
 }
 
@@ -100,17 +100,17 @@ function checkLosses(run: Run, signal: AbortSignal): CheckResult[] {
 function timeRepair(run: Run, watcher: SimulatedRecovery): Timing {
   const { simulation, driver, scenario } = run;
   let differing: string[] = [];
-  let lookUs = 0;
+  let nextPollUs = 0;
   const wait = new RepairWait(scenario);
   const compareAll = (): string[] => divergentKeys(simulation, driver.keys);
   const sinceUs = (us = simulation.now): number => us - driver.healedAt;
   driver.holdsReads = true;
   try {
     for (; driver.phase === "healing" && !run.isDone; run.step()) {
-      watcher.lookIfDue();
+      watcher.pollIfDue();
       const nextUs = sinceUs(simulation.nextAt);
-      if (nextUs <= lookUs) continue;
-      lookUs = nextUs * (1 + PRECISION);
+      if (nextUs <= nextPollUs) continue;
+      nextPollUs = nextUs * (1 + PRECISION);
       // One differing key proves that the repair is not over, so most polls compare only the last
       // key that was known to differ.
       const last = differing.findLastIndex((key) => !areEqual(holdingsOf(simulation, key)));
@@ -126,9 +126,9 @@ function timeRepair(run: Run, watcher: SimulatedRecovery): Timing {
         () => compareAll().length,
         () => isChanging(simulation) || isCopying(simulation, "gap"),
       );
-      if (why !== null) return lackingSetting(scenario.config, obstacleOf(run)) ?? why;
+      if (why !== null) return disabledRepair(scenario.config, obstacleOf(run)) ?? why;
     }
-    return lackingSetting(scenario.config, obstacleOf(run)) ?? NOT_TIMED.late;
+    return disabledRepair(scenario.config, obstacleOf(run)) ?? NOT_TIMED.late;
   } finally {
     driver.holdsReads = false;
   }

@@ -79,7 +79,7 @@ const QUIET: Partial<ClusterConfig> = {
   antiEntropyIntervalMs: 0,
 };
 
-export interface ReadDone {
+export interface SimulatedRead {
   readonly outcome: "ok" | "failed";
   readonly tookMs: number;
   /** The siblings' values in base64. */
@@ -92,7 +92,7 @@ export interface ReadDone {
   readonly reason?: string;
 }
 
-export interface WriteDone {
+export interface SimulatedWrite {
   readonly outcome: "ok" | "failed" | "indeterminate";
   readonly tookMs: number;
   readonly context: CausalContext | null;
@@ -187,7 +187,7 @@ export class SimulatedCluster {
     yield { kind: "sleep", us: Math.max(0, Math.round(ms * US_PER_MS)) };
   }
 
-  *get(node: string, key: string, options: RequestOptions = {}): Steps<ReadDone> {
+  *get(node: string, key: string, options: RequestOptions = {}): Steps<SimulatedRead> {
     const startedMs = this.nowMs;
     const outcome = yield* this.ask(node, { method: "get", key, ...options });
     const tookMs = this.nowMs - startedMs;
@@ -209,7 +209,7 @@ export class SimulatedCluster {
     };
   }
 
-  *put(node: string, key: string, value: string, options: PutOptions = {}): Steps<WriteDone> {
+  *put(node: string, key: string, value: string, options: PutOptions = {}): Steps<SimulatedWrite> {
     const { context = null, ...rest } = options;
     const contentType = "text/plain";
     return yield* this.write(node, { method: "put", key, value, contentType, context, ...rest });
@@ -219,12 +219,12 @@ export class SimulatedCluster {
    * Deletes a key. Without a context, the coordinator reads the key first and deletes the versions
    * that it finds.
    */
-  *delete(node: string, key: string, options: PutOptions = {}): Steps<WriteDone> {
+  *delete(node: string, key: string, options: PutOptions = {}): Steps<SimulatedWrite> {
     const { context = null, ...rest } = options;
     return yield* this.write(node, { method: "delete", key, context, ...rest });
   }
 
-  private *write(node: string, request: ClientRequest): Steps<WriteDone> {
+  private *write(node: string, request: ClientRequest): Steps<SimulatedWrite> {
     const startedMs = this.nowMs;
     const outcome = yield* this.ask(node, request);
     const tookMs = this.nowMs - startedMs;

@@ -9,7 +9,7 @@ import type { LoadCurve } from "../../random/load_curve.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import type { FaultHook } from "../../simulation/world/fault_hook.ts";
 import { poissonArrivals } from "../workload/load.ts";
-import { type ReadDone, SimulatedCluster, type Steps } from "./simulated_cluster.ts";
+import { SimulatedCluster, type SimulatedRead, type Steps } from "./simulated_cluster.ts";
 import { type Moment, SimulatedScaler } from "./simulated_scaling.ts";
 
 interface DaysPlan {
@@ -39,7 +39,7 @@ interface DaysPlan {
   readonly onProgress: (share: number) => void;
 }
 
-interface DaysDone {
+interface DaysResult {
   /** The state of the cluster over time, with `SAMPLES_PER_DAY` entries for each day. */
   readonly moments: readonly Moment[];
   /**
@@ -78,7 +78,7 @@ const QUEUE_SECONDS = 0.5;
  */
 const LAST_READS_MAX = 100;
 
-export function runDays(plan: DaysPlan): DaysDone {
+export function runDays(plan: DaysPlan): DaysResult {
   const { nodes, policy, dayMs, days, curve, random } = plan;
   const stepsPerSecond = plan.capacityPerSecond * STEPS_PER_REQUEST;
   const cluster = new SimulatedCluster({
@@ -211,7 +211,7 @@ class Clients {
    */
   private readonly replaced = new Map<string, readonly string[]>();
   private readonly written = new Map<string, string[]>();
-  private readonly lastRead = new Map<string, ReadDone>();
+  private readonly lastRead = new Map<string, SimulatedRead>();
 
   constructor(private readonly cluster: SimulatedCluster) {}
 
@@ -224,7 +224,7 @@ class Clients {
     return owners.find((id) => this.cluster.isUp(id)) ?? owners[0] as string;
   }
 
-  *get(node: string, key: string): Steps<ReadDone> {
+  *get(node: string, key: string): Steps<SimulatedRead> {
     const read = yield* this.cluster.get(node, key);
     if (read.outcome === "ok") this.lastRead.set(key, read);
     return read;

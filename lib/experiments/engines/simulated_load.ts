@@ -10,7 +10,12 @@ import {
 } from "../workload/load.ts";
 import type { RequestOutcome } from "../workload/tally.ts";
 import { modified, textOfValue } from "../workload/values.ts";
-import type { ReadDone, SimulatedCluster, Steps, WriteDone } from "./simulated_cluster.ts";
+import type {
+  SimulatedCluster,
+  SimulatedRead,
+  SimulatedWrite,
+  Steps,
+} from "./simulated_cluster.ts";
 
 interface SimulatedLoadOptions extends LoadOptions {
   /**
@@ -145,7 +150,7 @@ export class SimulatedSession {
     }
   }
 
-  private *get(node: string, key: string): Steps<ReadDone> {
+  private *get(node: string, key: string): Steps<SimulatedRead> {
     const done = yield* this.cluster.get(node, key);
     if (done.context !== null) this.contexts.set(key, done.context);
     return done;
@@ -168,7 +173,7 @@ export class SimulatedSession {
     key: string,
     value: Uint8Array,
     context: CausalContext | null,
-  ): Steps<WriteDone> {
+  ): Steps<SimulatedWrite> {
     const done = yield* this.cluster.put(node, key, value.toBase64(), { context });
     if (done.context !== null) this.contexts.set(key, done.context);
     return done;

@@ -23,7 +23,7 @@ export const RESILIENT: Partial<ClusterConfig> = {
  */
 export const NOTICED_MS = 20_000;
 /** The downtime of a node that never comes back: a day, which is longer than any experiment. */
-const FOR_GOOD_MS = 86_400_000;
+const FOREVER_MS = 86_400_000;
 
 export function resilientCluster(plan: SimulatedClusterPlan): SimulatedCluster {
   return new SimulatedCluster({ ...plan, config: { ...RESILIENT, ...plan.config } });
@@ -37,7 +37,7 @@ export function failNodes(cluster: SimulatedCluster, count: number, random: Seed
     if (node === undefined) {
       throw new RangeError(`count must be at most ${i}, the number of nodes: it is ${count}`);
     }
-    crash(cluster, node, FOR_GOOD_MS);
+    crash(cluster, node, FOREVER_MS);
   }
 }
 

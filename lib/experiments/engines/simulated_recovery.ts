@@ -30,7 +30,7 @@ export class SimulatedRecovery {
   }
 
   /** Polls the cluster if a poll is due. Call this before each step of the simulation. */
-  lookIfDue(): void {
+  pollIfDue(): void {
     const { timer, run: { simulation, driver } } = this;
     const { now, nextAt = Infinity } = simulation;
     if (nextAt === now) return;
@@ -55,10 +55,10 @@ export class SimulatedRecovery {
       this.run = copy;
       copy.driver.holdsReads = true;
       while (timer.result === null && copy.driver.phase === "healing" && !copy.isDone) {
-        this.lookIfDue();
+        this.pollIfDue();
         copy.step();
       }
-      requireUnbroken(copy);
+      throwIfRunCrashed(copy);
     }
     return timer.result ?? NOT_TIMED.late;
   }
@@ -78,7 +78,7 @@ export class SimulatedRecovery {
   }
 }
 
-export function requireUnbroken({ exception, scenario: { seed } }: Run): void {
+export function throwIfRunCrashed({ exception, scenario: { seed } }: Run): void {
   if (exception !== null) throw new Error(`the run of seed ${seed} broke off: ${exception}`);
 }
 

@@ -9,7 +9,7 @@ import type { CausalContext } from "../../dynamo/versions/versions.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { StalenessHistory } from "../figures/staleness.ts";
 import { type AtTime, repliesOf, TimedReads } from "../workload/timed_reads.ts";
-import { SimulatedCluster, type Steps, type WriteDone } from "./simulated_cluster.ts";
+import { SimulatedCluster, type SimulatedWrite, type Steps } from "./simulated_cluster.ts";
 
 export interface SimulatedTimedReadsPlan {
   readonly nodes: number;
@@ -29,21 +29,21 @@ export interface SimulatedTimedReadsPlan {
  * The number of trials that share one simulated cluster. The next trials get a new cluster, so that
  * the simulated disks stay small.
  */
-const TRIALS_A_CLUSTER = 4_000;
+const TRIALS_PER_CLUSTER = 4_000;
 /** The number of trials between two reports of progress. */
-const TRIALS_A_STEP = 200;
-const AT_ONCE = 64;
+const TRIALS_PER_REPORT = 200;
+const CONCURRENT_WRITERS = 64;
 /**
  * Timeouts so long that a coordinator never gives up on a slow replica. Giving up would cut off the
  * tail of the latencies, which the model includes.
  */
-const UNHURRIED: Partial<ClusterConfig> = { timeoutMs: 600_000, patienceMs: 600_000 };
+const LONG_TIMEOUTS: Partial<ClusterConfig> = { timeoutMs: 600_000, patienceMs: 600_000 };
 
 export function simulateTimedReads(plan: SimulatedTimedReadsPlan): TimedReads {
   const found = new TimedReads(plan.timesMs);
   const random = SeededRandom.from(plan.seed);
-  for (let done = 0; done < plan.trials; done += TRIALS_A_CLUSTER) {
-    const trials = Math.min(TRIALS_A_CLUSTER, plan.trials - done);
+  for (let done = 0; done < plan.trials; done += TRIALS_PER_CLUSTER) {
+    const trials = Math.min(TRIALS_PER_CLUSTER, plan.trials - done);
     runBatch(plan, { done, trials }, random.child(`batch ${done}`), found);
   }
   return found;
@@ -58,7 +58,7 @@ function runBatch(
   const { nodes, quorums, latency, config, versions = 1 } = plan;
   const cluster = new SimulatedCluster({
     nodes,
-    config: { ...quorums, ...UNHURRIED, ...config },
+    config: { ...quorums, ...LONG_TIMEOUTS, ...config },
     latency,
     seed: random.child("cluster").uint32(),
   });
@@ -90,7 +90,9 @@ function runBatch(
     let context: CausalContext | null = null;
     for (let version = 1; version <= versions; version++) {
       const node = cluster.primary(key, choices);
-      const written: WriteDone = yield* cluster.put(node, key, btoa(`${version}`), { context });
+      const written: SimulatedWrite = yield* cluster.put(node, key, btoa(`${version}`), {
+        context,
+      });
       if (written.outcome !== "ok") return false;
       history.acknowledged(key, version, cluster.nowMs);
       found.writeMs.record(written.tookMs);
@@ -101,7 +103,7 @@ function runBatch(
   function* writer(): Steps<void> {
     while (begun < trials) {
       const key = `key-${++begun}`;
-      if (begun % TRIALS_A_STEP === 0) plan.onProgress?.((done + begun) / plan.trials);
+      if (begun % TRIALS_PER_REPORT === 0) plan.onProgress?.((done + begun) / plan.trials);
       if (!(yield* writeAll(key))) {
         found.failed++;
         continue;
@@ -111,6 +113,6 @@ function runBatch(
       yield* cluster.sleep(1);
     }
   }
-  for (let i = 0; i < AT_ONCE; i++) cluster.spawn(writer());
+  for (let i = 0; i < CONCURRENT_WRITERS; i++) cluster.spawn(writer());
   cluster.run();
 }

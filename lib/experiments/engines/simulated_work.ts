@@ -13,7 +13,7 @@ import { isRepair, type WorkReading } from "../figures/work.ts";
  * The gap between two readings, as a share of the measured time so far. A fixed gap would not do,
  * because the length of a run is not known beforehand.
  */
-const APART = 0.004;
+const READING_GAP_SHARE = 0.004;
 
 export class SimulatedWork implements Tracer {
   private readonly readings: WorkReading[] = [];
@@ -69,7 +69,7 @@ export class SimulatedWork implements Tracer {
     // that interpolation spreads no work over that gap.
     this.read(dueUs);
     this.read(nextAt);
-    this.dueUs = nextAt + 1 + APART * (nextAt - measuredFrom);
+    this.dueUs = nextAt + 1 + READING_GAP_SHARE * (nextAt - measuredFrom);
   }
 
   read(atUs: number = this.run.simulation.now + 1): void {
@@ -84,10 +84,10 @@ export class SimulatedWork implements Tracer {
     return this.readings;
   }
 
-  private count(bytes: number, isOfRepair: boolean): void {
+  private count(bytes: number, isForRepair: boolean): void {
     this.traffic.messages++;
     this.traffic.bytes += bytes;
-    if (isOfRepair) this.traffic.repairBytes += bytes;
+    if (isForRepair) this.traffic.repairBytes += bytes;
   }
 }
 

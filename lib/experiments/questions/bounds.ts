@@ -1,9 +1,15 @@
 /** Reads and evaluates the `checks` of a question file: the bounds that its figures must meet. */
 import type { Fields } from "../../config/fields.ts";
-import { type Check, type NotChecked, type Row, type Series, spoiledByLag } from "../experiment.ts";
+import {
+  type Check,
+  type NotChecked,
+  notCheckedForLag,
+  type Row,
+  type Series,
+} from "../experiment.ts";
 import { type Figure, FIGURE_NAMES } from "../figures/figures.ts";
-import { type Spoilable, whySpoiled } from "../figures/lag.ts";
-import { saysNever } from "../figures/timing.ts";
+import { type LagEffect, whySpoiled } from "../figures/lag.ts";
+import { saysRepairNeverEnded } from "../figures/timing.ts";
 import { gapsIn, hasTooFew, TOO_FEW_NOTE, WHY_EMPTY } from "../report/estimates.ts";
 import { columnNamed, OPERATION, type Point, type Value, type Varied } from "./varied.ts";
 
@@ -11,8 +17,8 @@ import { columnNamed, OPERATION, type Point, type Value, type Varied } from "./v
 export interface Bound {
   readonly figure: Figure;
   readonly where: Point;
-  readonly least: number;
-  readonly most: number;
+  readonly min: number;
+  readonly max: number;
 }
 
 /** The text that a check shows instead of a time if the repair never ended. */
@@ -40,8 +46,8 @@ export function readBound(fields: Fields, varied: readonly Varied[]): Bound {
   const bound = {
     figure: fields.oneOf("figure", FIGURE_NAMES),
     where: cells,
-    least: fields.number("least", -Number.MAX_VALUE, Number.MAX_VALUE, -Number.MAX_VALUE),
-    most: fields.number("most", -Number.MAX_VALUE, Number.MAX_VALUE, Number.MAX_VALUE),
+    min: fields.number("least", -Number.MAX_VALUE, Number.MAX_VALUE, -Number.MAX_VALUE),
+    max: fields.number("most", -Number.MAX_VALUE, Number.MAX_VALUE, Number.MAX_VALUE),
   };
   if (!fields.has("least") && !fields.has("most")) fields.fail("most", "given, or least");
   fields.refuseOthers();
@@ -58,20 +64,20 @@ export function checkOf(
   rows: readonly Row[],
   series: Series,
 ): Check | NotChecked {
-  const { figure, where, least, most } = bound;
+  const { figure, where, min, max } = bound;
   const cells = Object.entries(where);
   const isAbout = (row: Row): boolean => cells.every(([name, value]) => row[name] === value);
   const about = (where[OPERATION] === "all" ? series.all ?? [] : rows).filter(isAbout);
   const values = about.map((row) => row[figure]).filter((value) => typeof value === "number");
-  const excessOf = (value: number): number => Math.max(least - value, value - most);
+  const excessOf = (value: number): number => Math.max(min - value, value - max);
   const outside = values.filter((value) => excessOf(value) > 0).sort((a, b) =>
     excessOf(b) - excessOf(a)
   );
   const measured = outside[0] ??
-    (most < Number.MAX_VALUE ? Math.max(...values) : Math.min(...values));
+    (max < Number.MAX_VALUE ? Math.max(...values) : Math.min(...values));
   const bounds = [
-    ...(least > -Number.MAX_VALUE ? [`at least ${least}`] : []),
-    ...(most < Number.MAX_VALUE ? [`at most ${most}`] : []),
+    ...(min > -Number.MAX_VALUE ? [`at least ${min}`] : []),
+    ...(max < Number.MAX_VALUE ? [`at most ${max}`] : []),
   ];
   const place = cells.map(([name, value]) => `${name} ${value}`).join(", ");
   const check = {
@@ -86,9 +92,11 @@ export function checkOf(
     // Rows saved by older releases give no reason for an empty time. In a simulated run, recognised
     // by having no series `lag`, the reason was always that the repair never ended.
     const isNever = (row: Row): boolean =>
-      WHY_EMPTY in row ? saysNever(`${row[WHY_EMPTY]}`, figure) : series.lag === undefined;
+      WHY_EMPTY in row
+        ? saysRepairNeverEnded(`${row[WHY_EMPTY]}`, figure)
+        : series.lag === undefined;
     return about.some(isNever)
-      ? { ...check, passed: most === Number.MAX_VALUE, measured: never }
+      ? { ...check, passed: max === Number.MAX_VALUE, measured: never }
       : { name: check.name, reason: "the time could not be measured" };
   }
   if (check.passed && gapsIn(about, figure) > 0) {
@@ -98,14 +106,14 @@ export function checkOf(
     };
   }
   const lags = series.lag?.filter(({ point }) => isAbout({ ...where, ...points[point as number] }));
-  const isSpoiled = about.length > 0 && spoilablesOf(bound).some((what) => whySpoiled(lags, what));
-  return isSpoiled ? spoiledByLag(check) : check;
+  const hasLagged = about.length > 0 && lagEffectsOn(bound).some((what) => whySpoiled(lags, what));
+  return hasLagged ? notCheckedForLag(check) : check;
 }
 
-function spoilablesOf({ figure, most }: Bound): Spoilable[] {
+function lagEffectsOn({ figure, max }: Bound): LagEffect[] {
   // A bound of no lost writes or no stale reads tests a guarantee, so a slow machine is no excuse
   // for breaking it.
-  if (figure === "lost" || (figure === "stale" && most === 0)) return [];
+  if (figure === "lost" || (figure === "stale" && max === 0)) return [];
   if (figure === "p99" || figure === "p999") return ["tails"];
   return ["operations", "served", "hints", "busiest"].includes(figure) ? ["timeouts"] : ["times"];
 }

@@ -128,7 +128,7 @@ function read(input: unknown): Definition {
       return parseScenario({ ...given, seed });
     } catch (error) {
       if (!(error instanceof ScenarioError || error instanceof ConfigError)) throw error;
-      throw inFile(error, outerFields(input, varied), varied, point);
+      throw errorInFile(error, outerFields(input, varied), varied, point);
     }
   };
   const definition: Definition = {
@@ -198,7 +198,7 @@ function inputAt(point: Point, base: Input, varied: readonly Varied[], files: Fi
  * Converts a scenario's error into one about the question file. The new message has the field's
  * path in that file, and the values of the point at which the error occurs.
  */
-function inFile(
+function errorInFile(
   error: ScenarioError | ConfigError,
   outer: readonly string[],
   varied: readonly Varied[],

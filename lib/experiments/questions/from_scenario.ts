@@ -55,12 +55,15 @@ export function leanFields(file: object): Input {
   const counted = { ...scenario, nodes: nodes.length };
   const mix = workload.kind === "mix" &&
     { acts: Object.fromEntries(Object.entries(workload.acts).filter(([, weight]) => weight > 0)) };
-  return needed({
-    ...meaningOf(counted) === meaningOf(scenario) ? counted : scenario,
-    config: needed(config, (config) => ({ nodes, config })),
-    network: needed(network, (network) => ({ ...scenario, network })),
-    disk: needed(disk, (disk) => ({ disk })),
-    workload: needed({ ...workload, ...mix }, (workload) => ({ ...scenario, workload })),
+  return withoutRedundantFields({
+    ...canonicalJsonOf(counted) === canonicalJsonOf(scenario) ? counted : scenario,
+    config: withoutRedundantFields(config, (config) => ({ nodes, config })),
+    network: withoutRedundantFields(network, (network) => ({ ...scenario, network })),
+    disk: withoutRedundantFields(disk, (disk) => ({ disk })),
+    workload: withoutRedundantFields(
+      { ...workload, ...mix },
+      (workload) => ({ ...scenario, workload }),
+    ),
   }, (all) => all);
 }
 
@@ -68,15 +71,15 @@ export function leanFields(file: object): Input {
  * Returns `fields` without those whose removal leaves the parsed scenario unchanged. Defaults
  * depend on other fields, so the scenario is parsed without each field in turn.
  */
-function needed(fields: object, scenarioWith: (fields: object) => object): Input {
-  const meaning = meaningOf(scenarioWith(fields));
+function withoutRedundantFields(fields: object, scenarioWith: (fields: object) => object): Input {
+  const meaning = canonicalJsonOf(scenarioWith(fields));
   return Object.keys(fields).reduce((kept, name) => {
     const { [name]: _, ...rest } = kept;
-    return meaningOf(scenarioWith(rest)) === meaning ? rest : kept;
+    return canonicalJsonOf(scenarioWith(rest)) === meaning ? rest : kept;
   }, fields as Input);
 }
 
-const meaningOf = (input: object): string => JSON.stringify(parsed(input));
+const canonicalJsonOf = (input: object): string => JSON.stringify(parsed(input));
 
 function parsed(input: object): Scenario | null {
   try {

@@ -89,7 +89,7 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     return values?.every(Number.isFinite) ? values : undefined;
   };
   const numeric = varied.filter(({ column }) => free.includes(column) && numbersOf(column));
-  const along = isFigure(x) ? longestOf(numeric) : x;
+  const along = isFigure(x) ? columnWithMostValues(numeric) : x;
   const rest = free.filter((each) => each !== along);
   const [color = rest.shift(), facet = rest.shift()] = named;
   const fitting = columns.includes(x) ? scaleOf(numbersOf(x)) : "linear";
@@ -160,7 +160,7 @@ function qualifiersOf(
     if (only === "all") return series.all ?? [];
     return rows.filter((row) => applies(row) && (only === undefined || row.operation === only));
   };
-  const isOfSuccesses = table === "distribution" ||
+  const coversOnlySuccesses = table === "distribution" ||
     figures.some((name) => OF_SUCCESSES.includes(name));
   return {
     points: combinations(varied),
@@ -171,7 +171,7 @@ function qualifiersOf(
       return [placeOf(row, varied), kind].filter(Boolean)
         .join(", ");
     },
-    ...isOfSuccesses && { served },
+    ...coversOnlySuccesses && { served },
   };
 }
 
@@ -179,13 +179,13 @@ function qualifiersOf(
  * Returns the column of the setting with the most values. When one figure is plotted against
  * another, a line follows that setting.
  */
-function longestOf(varied: readonly Varied[]): string | undefined {
+function columnWithMostValues(varied: readonly Varied[]): string | undefined {
   return varied.toSorted((a, b) => b.values.length - a.values.length)[0]?.column;
 }
 
 function scaleOf(numbers: readonly number[] | undefined): "linear" | "log" | "point" {
   if (numbers === undefined) return "point";
-  const least = Math.min(...numbers);
-  const most = Math.max(...numbers);
-  return least > 0 && most / least >= LOG_SPAN ? "log" : "linear";
+  const min = Math.min(...numbers);
+  const max = Math.max(...numbers);
+  return min > 0 && max / min >= LOG_SPAN ? "log" : "linear";
 }

@@ -24,7 +24,7 @@ const PERCENTILES = [
 
 export class PointTables {
   private readonly pools = newPools();
-  private readonly ofRuns: Row[] = [];
+  private readonly runRows: Row[] = [];
   private readonly slowest: Row[] = [];
   private readonly exposures: Exposure[] = [];
   private runs = 0;
@@ -44,7 +44,7 @@ export class PointTables {
     for (const [operation, packed] of samples) {
       const sample = { ...packed, tally: Tally.from(packed.tally) };
       if (operation !== "all" && sample.tally.attempted > 0) {
-        this.ofRuns.push({ ...place, operation, ...figuresOf(sample) });
+        this.runRows.push({ ...place, operation, ...figuresOf(sample) });
       }
       this.pools[operation].add(sample);
     }
@@ -69,7 +69,7 @@ export class PointTables {
       ...Object.fromEntries(plotted),
       all: this.table("rows", "all"),
       slowest: this.slowest,
-      ...this.runs > 1 && { runs: this.ofRuns },
+      ...this.runs > 1 && { runs: this.runRows },
       ...this.faults.length > 0 && { faults: this.faults },
       ...exposure && { exposure: [{ ...this.point, ...exposure }] },
     };

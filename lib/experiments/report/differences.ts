@@ -44,14 +44,14 @@ interface Differences {
  * all other columns are compared as measurements.
  */
 export function differencesOf(experiment: Described, a: Result, b: Result): Differences {
-  const ofA = a.rows.map(withoutQualifiers);
-  const ofB = b.rows.map(withoutQualifiers);
-  const keys = keysOf(experiment, ofA, ofB);
-  const rowsOfB = byKey(ofB, keys);
+  const rowsA = a.rows.map(withoutQualifiers);
+  const rowsB = b.rows.map(withoutQualifiers);
+  const keys = keysOf(experiment, rowsA, rowsB);
+  const rowsOfB = byKey(rowsB, keys);
   const figures: Difference[] = [];
   let compared = 0;
   let matched = 0;
-  for (const [key, row] of byKey(ofA, keys)) {
+  for (const [key, row] of byKey(rowsA, keys)) {
     const other = rowsOfB.get(key);
     if (other === undefined) continue;
     matched++;

@@ -74,11 +74,11 @@ function scaleOf(
     return isLog ? Math.log(Number(value)) : Number(value);
   };
   const places = isOrdinal ? [0, names.length] : values.map(place);
-  const least = Math.min(...places);
-  const most = Math.max(...places);
+  const min = Math.min(...places);
+  const max = Math.max(...places);
   return (value) => {
-    if (most === least) return 50;
-    const percent = 100 * (place(value) - least) / (most - least);
+    if (max === min) return 50;
+    const percent = 100 * (place(value) - min) / (max - min);
     return Math.round(Math.min(100, percent));
   };
 }

@@ -76,7 +76,7 @@ export function haloMarks(
   const labelled = isCrowded ? lines.map(([worst]) => worst as Row) : rows;
   const { x, y, mark, color: fill = COLOURS[0] as string } = spec;
   const shared = { ...facet, x, y, fill };
-  const render = apart(labelled.map(shiftOf), mark === "bar");
+  const render = placeLabelsApart(labelled.map(shiftOf), mark === "bar");
   const text = (row: Row): string => `${percent(row)} served`;
   return [
     ...[...Map.groupBy(rows, shiftOf)].map(([dx, own]) =>
@@ -90,7 +90,7 @@ export function haloMarks(
  * Returns a render function that moves each label to a place where it covers no other label and no
  * labelled point. A label that has no such place is left out.
  */
-function apart(shifts: readonly number[], areBars: boolean): Plot.RenderFunction {
+function placeLabelsApart(shifts: readonly number[], areBars: boolean): Plot.RenderFunction {
   return (index, scales, values, frame, context, next) => {
     const x = shifts.map((shift, i) => shift + values.x?.[i]);
     const y: number[] = Array.from(values.y ?? []);

@@ -80,10 +80,10 @@ function servedRange(rows: readonly Row[]): string {
 function warningNotes(spec: PlotSpec, { warnings = [], series, reworded }: Drawn): string[] {
   const { lag = [], warned = [] } = series;
   const { points = [] } = spec;
-  const ofLag = lagWarnings(lag);
-  const relevant = warnings.filter((text) => !isOfOtherFigure(text, spec));
-  return [...new Set([...ofLag, ...relevant])].map((text) => {
-    const rows = ofLag.includes(text)
+  const lagNotes = lagWarnings(lag);
+  const relevant = warnings.filter((text) => !isAboutOtherFigure(text, spec));
+  return [...new Set([...lagNotes, ...relevant])].map((text) => {
+    const rows = lagNotes.includes(text)
       ? worstLags(lag)
       : warned.filter((row) => row.warning === text);
     const own = points.filter((_, index) => rows.some(({ point }) => point === index));
@@ -97,7 +97,7 @@ function warningNotes(spec: PlotSpec, { warnings = [], series, reworded }: Drawn
  * Returns true if the warning is about a figure that this plot does not show. A warning about one
  * figure starts with the figure's name, as in "At 1 of 2 points, stale may be too low".
  */
-function isOfOtherFigure(warning: string, { x, y }: PlotSpec): boolean {
+function isAboutOtherFigure(warning: string, { x, y }: PlotSpec): boolean {
   const [, subject = ""] = /^At [^,]+, (\w+)/.exec(warning) ?? [];
   return isFigure(subject) && subject !== x && subject !== y;
 }

@@ -117,7 +117,7 @@ export function readPoint(input: unknown): PointResult {
     const { series, ...rest } = read.data;
     return { ...rest, ...(series === undefined ? {} : { series }) };
   }
-  throw new Error(`not a point of an experiment: ${firstOf(read.error)}`);
+  throw new Error(`not a point of an experiment: ${firstIssueOf(read.error)}`);
 }
 
 interface RunFacts {
@@ -150,16 +150,16 @@ export function resultOf(
   const notChecked = reason === null
     ? prepared.notChecked(rows, series)
     : [{ name: "all checks", reason }];
-  const ofPoints = warningsOf(inOrder);
+  const pointWarnings = warningsOf(inOrder);
   const warnings = [
     ...lagWarnings(series.lag),
     ...scaleNote(prepared),
     ...exposureWarnings(series.exposure),
-    ...ofPoints.keys(),
+    ...pointWarnings.keys(),
   ];
   // For a warning that applies to only some points, record which ones, so that the notes of a plot
   // can name them.
-  const warned = [...ofPoints].filter(([, indices]) => indices.length < inOrder.length)
+  const warned = [...pointWarnings].filter(([, indices]) => indices.length < inOrder.length)
     .flatMap(([warning, indices]) => indices.map((point) => ({ point, warning })));
   if (warned.length > 0) series.warned = warned;
   return resultSchema.parse({
@@ -314,10 +314,10 @@ function derived<T>(version: string, compute: () => T): T | null {
 export function readResult(input: unknown): Result {
   const read = resultSchema.safeParse(input);
   if (read.success) return read.data;
-  throw new Error(`not a result of an experiment: ${firstOf(read.error)}`);
+  throw new Error(`not a result of an experiment: ${firstIssueOf(read.error)}`);
 }
 
-function firstOf({ issues: [issue] }: z.ZodError): string {
+function firstIssueOf({ issues: [issue] }: z.ZodError): string {
   const place = issue?.path.join(".") ?? "";
   return place === "" ? `${issue?.message}` : `${place}: ${issue?.message}`;
 }

@@ -9,7 +9,7 @@
  */
 import type { ReplicaTrace } from "../../dynamo/types/client_messages.ts";
 import { LatencyRecorder } from "../../stats/histogram.ts";
-import type { Judged, Replies } from "../figures/staleness.ts";
+import type { ReadStaleness, Replies } from "../figures/staleness.ts";
 
 /** The results of all reads that were made `t` milliseconds after their write. */
 export interface AtTime {
@@ -45,7 +45,7 @@ export class TimedReads {
     }));
   }
 
-  note(at: AtTime, { ageMs, behind, latestReplies }: Judged): void {
+  note(at: AtTime, { ageMs, behind, latestReplies }: ReadStaleness): void {
     at.reads++;
     at.behind[behind] = (at.behind[behind] ?? 0) + 1;
     at.agesMs.push(ageMs);

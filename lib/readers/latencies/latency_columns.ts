@@ -102,12 +102,16 @@ interface Choice {
 export function latencyColumns(table: Table, format: Format | null, asked?: string): Choice {
   const all = columnsOf(table);
   const columns = metricsOf(table, LATENCIES, asked) ?? all;
-  const known = asked === undefined ? ofFormat(columns, format) ?? ofLegs(table, columns) : null;
+  const known = asked === undefined
+    ? choiceByFormat(columns, format) ?? choiceByLegs(table, columns)
+    : null;
   if (known !== null) return known;
   const label = labelColumn(all);
   const others = columns.filter((each) => each !== label);
   const { column, notes } = chooseColumn(table, others, LATENCIES, asked);
-  if (!labelColumn(all, column) && !column.series) requireSingle(table, all, column, asked);
+  if (!labelColumn(all, column) && !column.series) {
+    requireSingleLatencies(table, all, column, asked);
+  }
   const labels = all.filter(({ first }) => first.length > 0 && first.every(isLeg));
   const legs = seriesBy(table, labels, column).find((series) => namesAllLegs(series.map(headText)));
   return { chosen: legs ? byLeg(legs) : new Map([["all", column]]), notes };
@@ -121,7 +125,7 @@ const byLeg = (columns: readonly Column[]) =>
     return leg === null ? [] : [[leg, column] as const];
   }));
 
-function ofFormat(columns: readonly Column[], format: Format | null): Choice | null {
+function choiceByFormat(columns: readonly Column[], format: Format | null): Choice | null {
   const [reads, writes] = [format?.latencies, format?.writes].map((names) =>
     names?.flatMap((name) => askedColumn(columns, name) ?? [])
       .find((column) => column.series !== undefined || isNumeric(column))
@@ -132,7 +136,7 @@ function ofFormat(columns: readonly Column[], format: Format | null): Choice | n
   return { chosen, notes: ["Writes give W and A, and reads give R and S."] };
 }
 
-function ofLegs(table: Table, columns: readonly Column[]): Choice | null {
+function choiceByLegs(table: Table, columns: readonly Column[]): Choice | null {
   const legs = columns.filter((column) => headOf(headText(column)).leg !== null);
   const chosen = byLeg(legs);
   if (legs.length === LEGS.length && chosen.size === LEGS.length) return { chosen, notes: [] };
@@ -168,7 +172,12 @@ export function labelColumn(columns: readonly Column[], values?: Column): Column
  * That is the case in a histogram, and in a table of statistics whose chosen column is not named as
  * a latency.
  */
-function requireSingle(table: Table, all: readonly Column[], chosen: Column, asked?: string): void {
+function requireSingleLatencies(
+  table: Table,
+  all: readonly Column[],
+  chosen: Column,
+  asked?: string,
+): void {
   const isSorted = chosen.first.length > 1 && rises(numbersOf(chosen));
   const isCounted = (column: Column) =>
     isSorted && isNumeric(column) && (named(COUNT)(column) || named(AMOUNT)(column));

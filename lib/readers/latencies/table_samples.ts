@@ -61,7 +61,7 @@ export function tableSamples(
   const quantities = cells.map(quantitiesOf);
   const { mark, warnings } = markIn(quantities.flat(), table, format, options);
   const units = new Set<TimeUnit>();
-  const said = new Set(notes);
+  const allNotes = new Set(notes);
   const ms = columns.map((column, i) => {
     const own = quantities[i] ?? [];
     if (own.length === 0) {
@@ -72,7 +72,9 @@ export function tableSamples(
     const isOpen = own.some(({ unit }) => unit === null);
     const usual = options.unit ?? stated ?? (isOpen ? unitAbove(table) : undefined);
     if (stated !== undefined && usual !== stated) {
-      said.add(`The file says ${stated} for column ${nameOf(column)}, but ${usual} was asked for.`);
+      allNotes.add(
+        `The file says ${stated} for column ${nameOf(column)}, but ${usual} was asked for.`,
+      );
     }
     const other = own.find(({ unit }) => unit !== null && unit !== "ms")?.unit;
     const values = own.map(({ line, text, digits, unit: ownUnit }) => {
@@ -89,10 +91,10 @@ export function tableSamples(
     });
     return label === undefined ? values : distributionOf(own, values, label);
   });
-  if (failed > 0) said.add(`Failed requests are left out (${failed} of them).`);
-  if (hasMore) said.add("The file has several tables of percentiles: only the first is read.");
-  if (label) said.add("Latencies between and below the percentiles are interpolated.");
-  if (format?.note) said.add(format.note);
+  if (failed > 0) allNotes.add(`Failed requests are left out (${failed} of them).`);
+  if (hasMore) allNotes.add("The file has several tables of percentiles: only the first is read.");
+  if (label) allNotes.add("Latencies between and below the percentiles are interpolated.");
+  if (format?.note) allNotes.add(format.note);
   return {
     format: format?.name ?? (label === undefined ? "a table" : "a table of percentiles"),
     kind: format?.kind ?? (label === undefined ? "latencies" : "percentiles"),
@@ -101,7 +103,7 @@ export function tableSamples(
     units: [...units],
     columns: columns.filter(({ head }) => head !== "" || all.length > 1).map(nameOf),
     rowsLeftOut,
-    notes: [...said, ...warnings],
+    notes: [...allNotes, ...warnings],
   };
 }
 

@@ -11,7 +11,7 @@ import { readTable } from "../../tables/table.ts";
  * The signatures of tools that have no reader. Their summaries may look like tables, but no column
  * holds single latencies.
  */
-const UNREAD_TOOLS: Readonly<Record<string, RegExp>> = {
+const UNSUPPORTED_TOOLS: Readonly<Record<string, RegExp>> = {
   "redis-benchmark":
     /\d requests completed in|% <= [\d.]+ milliseconds|^"test","rps"|requests per second, p50=/m,
   "memtier_benchmark": /Ops\/sec\s+Hits\/sec\s+Misses\/sec/,
@@ -27,7 +27,7 @@ const ADVICE = {
  * format is unknown. `text` is empty unless the file was tried as a table.
  */
 export function refusalOf(error: LineError, text: string, subject: keyof typeof ADVICE): LineError {
-  const tool = Object.entries(UNREAD_TOOLS).find(([, sign]) => sign.test(text))?.[0];
+  const tool = Object.entries(UNSUPPORTED_TOOLS).find(([, sign]) => sign.test(text))?.[0];
   if ((tool === undefined || subject === "loads") && mayBeTable(text)) return error;
   const why = tool ? `it looks like output of ${tool}, which has no reader` : "no table was found";
   return new LineError(1, `the format is unknown: ${why}. Give a table with ${ADVICE[subject]}`);
