@@ -116,7 +116,8 @@ export async function mergeSiblings(
   let failedInARow = 0;
   let endMs = Infinity;
   await Promise.all(Array.from({ length: FILLERS }, async () => {
-    // The workers share the iterator. The first one that leaves the loop closes it for all.
+    // The concurrent loops share one iterator of keys. The first loop that returns closes the
+    // iterator, which ends the others too.
     for (const key of keys) {
       failedInARow = (await siblings.merge(key)).outcome === "ok" ? 0 : failedInARow + 1;
       const nowMs = performance.now();

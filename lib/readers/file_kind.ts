@@ -45,7 +45,8 @@ export function kindOfFile(text: string): Kind {
   const layout = findLayout(unixText(text));
   if (layout !== null && "heads" in layout) return "trace";
   if (hasZoneTable(text)) return "zones";
-  // A comment or a Markdown fence may stand above JSON.
+  // JSON below a comment or a Markdown fence is reported as invalid JSON, and not as an unknown
+  // format.
   if (/^(\/\/|```).*\r?\n\s*\{/.test(text)) return "invalid-json";
   return layout === null ? "unknown" : "trace";
 }

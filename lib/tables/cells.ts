@@ -87,7 +87,8 @@ export function markOf(
   if (
     kind === "loads" && open.every(({ digits }) => !digits.includes(mark === "comma" ? "." : ","))
   ) {
-    // If all loads are like 1,240, either reading gives the same curve.
+    // If every load has the form 1,240, both decimal marks give the same curve, because only ratios
+    // matter.
     if (rest.length === 0) return "point";
     if (mayGroup && mark === "comma") return "point";
     if (mayGroup && usual === "comma") return "comma";

@@ -85,7 +85,8 @@ export class JsonStructureError extends Error {}
 export function screenedJson(text: string, form: JsonForm): string {
   if (text.length <= form.smallCharactersMax) return text;
   const bytesMax = SPARE_BYTES + form.bytesPerCharacter * text.length;
-  // The parser keeps the values of open lists and objects on a stack, which never shrinks.
+  // The parser keeps the values of open lists and objects on a stack, whose memory never shrinks.
+  // So the peak of that stack is counted. This list has the stack's height at each open bracket.
   const unfinishedAtOpening: number[] = [];
   let bytes = 0;
   let unfinished = 0;

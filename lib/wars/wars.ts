@@ -340,7 +340,8 @@ export class WarsEngine {
         const responds = asked + (readBack[at] as number);
         insertBoth(responded, behind, i, rMax, responds, arrives - asked);
       }
-      // From here on, behind[i] is the smallest W - R among the first i + 1 responses.
+      // Turn `behind` into a running minimum: entry i becomes the smallest difference between the W
+      // leg and the R leg among the first i + 1 replicas to respond.
       for (let i = 1; i < rMax; i++) {
         behind[i] = Math.min(behind[i] as number, behind[i - 1] as number);
       }

@@ -110,7 +110,7 @@ export const LATEST_PROPORTION = defineExperiment({
       const checks = trendChecks(name, shares, "never falls", slack);
       if (r + w <= n) return checks;
       const fresh = Math.min(...line.map((row) => numberIn(row, "latestReads")));
-      // Any R replicas have at least R + W - N in common with any W.
+      // Any R replicas and any W replicas have at least R + W - N replicas in common.
       const least = (r + w - n) / r;
       return [
         ...checks,

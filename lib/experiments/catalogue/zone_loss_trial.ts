@@ -64,7 +64,8 @@ export class ZoneLossTrial {
         sloppy,
         hintedHandoff: sloppy,
         gossipIntervalMs: 1_000,
-        // Each point draws its own ring. More partitions make rings differ less.
+        // Each point draws its own ring. With this many partitions, the rings differ little in
+        // their results.
         partitions: 1_024,
       },
     });

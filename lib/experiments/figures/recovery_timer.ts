@@ -49,7 +49,8 @@ const GIVE_UP_RESULTS: Readonly<Record<Obstacle, Timing>> = {
  */
 export function disabledRepair(config: Scenario["config"], obstacle: Obstacle): Timing | null {
   if (obstacle === "hints" && !config.hintedHandoff) return NOT_TIMED.undelivered;
-  // The scrub finds a damaged record, and anti-entropy replaces it.
+  // Repairing a damaged record takes two mechanisms: the scrub finds it, and anti-entropy replaces
+  // it.
   const repairsDamage = config.scrubIntervalMs > 0 && config.antiEntropyIntervalMs > 0;
   return obstacle === "damage" && !repairsDamage ? NOT_TIMED.damaged : null;
 }
@@ -210,7 +211,8 @@ export class RecoveryTimer {
       this.expectedMembership.set(fault.node, fault.kind === "join" || fault.kind === "return");
       if (fault.kind === "replace") this.expectedMembership.set(fault.by, true);
     }
-    // After these faults, an owner may lack a write that was verified earlier.
+    // After a membership change, a destroyed disk or a torn write, an owner may lack a write that
+    // was verified earlier. So all writes must be verified again.
     const mayTear = fault.kind === "kill" && fault.torn > 0;
     if (isMembershipFault(fault) || FAULTS[fault.kind].destroys || mayTear) this.owed.startOver();
   }

@@ -12,7 +12,7 @@ import type { Row } from "../experiment.ts";
 interface FinishedRead {
   readonly key: string;
   readonly startedMs: number;
-  /** The numbers of the versions returned; empty for an absent key. */
+  /** The version numbers that the read returned. Empty if the key was absent. */
   readonly versions: readonly number[];
   /** A summary of the R replies that the read waited for. Absent if the engine cannot see them. */
   readonly replies?: Replies;
@@ -72,7 +72,8 @@ export class StalenessHistory {
     if (latest === undefined) return null;
     const newest = versions.reduce((most, version) => Math.max(most, version), 0);
     const behind = Math.max(0, latest.version - newest);
-    // The result of a read merges its replies. If it is not the latest, no reply held the latest.
+    // A read's result is the merge of its replies. So if the result is stale, none of the replies
+    // held the latest version.
     const fresh = behind === 0 ? replies?.withNewest ?? 0 : 0;
     return {
       ageMs: startedMs - latest.ackedMs,

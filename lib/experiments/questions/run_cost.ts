@@ -126,7 +126,7 @@ function rangesOf(
  */
 function healingMsOf(scenario: Scenario, engine: Engine): number {
   const { faults, config: { mode, timeoutMs, readRepair, sloppy, hintedHandoff } } = scenario;
-  // Replicas that nothing repairs are compared again and again, up to the scenario's limit.
+  // If nothing repairs the replicas, the run keeps comparing them until `convergeWithinMs` is over.
   const heals = (readRepair || healsItself(scenario)) && (!sloppy || hintedHandoff);
   if (faults.length > 0 && !heals) return scenario.convergeWithinMs;
   if (engine === "live") return faults.length > 0 ? 3 * timeoutMs : 0;
@@ -262,7 +262,8 @@ function distinctIn(draws: number, workload: MixedWorkload): number {
   if (pattern === undefined || pattern === "uniform" || trace !== undefined) return draws;
   const { skew = 0, hotKeys = 0, hotShare = 0 } = { ...defaultsOf(pattern, keys), ...workload };
   if (pattern === "hot-set") return Math.min(draws, hotKeys + (1 - hotShare) * draws);
-  // Heaps' law: with a skew of 3, for example, eight times the draws give only twice the keys.
+  // Skewed draws follow Heaps' law. With a skew of 3, for example, eight times as many draws give
+  // only twice as many distinct keys.
   return Math.min(draws, 2 * draws ** (1 / Math.max(1, skew)));
 }
 

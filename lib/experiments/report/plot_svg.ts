@@ -65,7 +65,7 @@ export function plotSvg(
     return scale ? plotSvg({ ...spec, [scale]: "linear" }, result, overlay, width) : null;
   }
   const { document } = parseHTML("<!doctype html><html><body></body></html>");
-  // Published figures are dashed too, so they are left out beside a second result.
+  // Published figures are left out if a second result is drawn, because both would be dashed.
   const published = overlay === undefined ? comparableRows(spec, result) : [];
   const isCategorical = spec.xScale === "point" || spec.mark === "bar";
   const facets = [...new Set(all.map((row) => facetOf(spec, row)))];

@@ -74,7 +74,10 @@ interface LoadRun {
 }
 
 const PROGRESS_MS = 100;
-/** Timers fire about this much too late, so an arrival that is due within this time is sent now. */
+/**
+ * The usual lateness of a timer. An operation that is due within this time is sent at once, without
+ * waiting.
+ */
 const TIMER_MS = 1;
 /**
  * If the next arrival is overdue by more than this when an open loop ends, the cluster or the load

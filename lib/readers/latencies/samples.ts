@@ -111,7 +111,7 @@ function measurementsOf(given: string, name: string, options: SampleOptions): Me
 
 /** Numbers without a unit are read as ms. Returns a warning if another unit is more likely. */
 function unitWarnings(text: string, medianMs: number): string[] {
-  // curl writes seconds with six decimals.
+  // Numbers below 1 with six decimals are probably seconds, because curl writes them that way.
   const isSmall = medianMs < 0.1 || medianMs < 1 && /\b0[.,]\d{6}\b/.test(text);
   if (!isSmall && medianMs <= 1_000) return [];
   const guess = isSmall ? "short. If the numbers are seconds" : "long. If the numbers are µs or ns";

@@ -139,7 +139,8 @@ function collect(
   const skipped = table.scan((row) => {
     const { line, cells } = row;
     const name = cells[label?.index ?? -1] ?? "";
-    // A mean or a count among percentiles is no point of the distribution.
+    // In a table of percentiles, skip rows such as the mean or the count, which are not points of
+    // the distribution.
     const isPoint = label === undefined || shareOf(name) >= 0 || quantityOf(name) !== null;
     const hasFailed = marks.some(({ index, mark }) => mark.test(cells[index] ?? ""));
     let isUsed = false;
