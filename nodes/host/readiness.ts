@@ -128,8 +128,8 @@ export class Readiness {
   }
 
   /**
-   * The problem if peers refuse this node's calls, or if it has refused all of their calls since
-   * its start; null otherwise.
+   * The problem to report if this node's calls are refused, or if all calls to it since its start
+   * were refused; null otherwise.
    */
   private get refusal(): Unready | null {
     const { contacts: { refusal }, reachability: { wasReached, failures, whyUnreached } } =
