@@ -8,7 +8,7 @@ import { jsonAnswer } from "../../nodes/http/json_answer.ts";
 import { parseQuery } from "../api/input.ts";
 import { ChangeQuery } from "../api/schemas_membership.ts";
 import { clusterOf, type RouteContext } from "../define.ts";
-import { commitChange, planChange } from "./membership_acts.ts";
+import { commitChange, planChange } from "./membership_actions.ts";
 
 /**
  * Plans a change, commits a plan, or does both. `committedStatus` is the HTTP status to answer with

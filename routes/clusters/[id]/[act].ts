@@ -1,4 +1,4 @@
-import { actOnCluster } from "../../../server/actions/cluster_acts.ts";
+import { actOnCluster } from "../../../server/actions/cluster_actions.ts";
 import { clusterOf, define } from "../../../server/define.ts";
 
 export const handler = define.handlers({

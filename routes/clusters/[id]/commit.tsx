@@ -1,4 +1,4 @@
-import { commitChange } from "../../../server/actions/membership_acts.ts";
+import { commitChange } from "../../../server/actions/membership_actions.ts";
 import { define } from "../../../server/define.ts";
 import { withProblemPage } from "../../../server/pages/change_forms.ts";
 import { ClusterView } from "../../../server/pages/cluster_view.tsx";

@@ -1,4 +1,4 @@
-import { discardChange } from "../../../server/actions/membership_acts.ts";
+import { discardChange } from "../../../server/actions/membership_actions.ts";
 import { clusterOf, define } from "../../../server/define.ts";
 import { readForm } from "../../../server/pages/forms.ts";
 

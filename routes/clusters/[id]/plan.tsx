@@ -1,4 +1,4 @@
-import { planChange } from "../../../server/actions/membership_acts.ts";
+import { planChange } from "../../../server/actions/membership_actions.ts";
 import { define } from "../../../server/define.ts";
 import { parseChange, withProblemPage } from "../../../server/pages/change_forms.ts";
 import { ClusterView, clusterView } from "../../../server/pages/cluster_view.tsx";

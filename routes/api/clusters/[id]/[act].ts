@@ -1,6 +1,6 @@
 import { type OperationsOf, problemResponses, response } from "../../../../server/api/operation.ts";
 import { ClusterActParams, ClusterWithRing } from "../../../../server/api/schemas.ts";
-import { actOnCluster } from "../../../../server/actions/cluster_acts.ts";
+import { actOnCluster } from "../../../../server/actions/cluster_actions.ts";
 import { clusterOf, define } from "../../../../server/define.ts";
 import { jsonAnswer } from "../../../../nodes/http/json_answer.ts";
 

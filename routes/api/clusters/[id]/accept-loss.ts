@@ -1,5 +1,5 @@
 import { jsonAnswer } from "../../../../nodes/http/json_answer.ts";
-import { acceptLoss, planAcceptance } from "../../../../server/actions/membership_acts.ts";
+import { acceptLoss, planAcceptance } from "../../../../server/actions/membership_actions.ts";
 import { parseQuery } from "../../../../server/api/input.ts";
 import { type OperationsOf, problemResponses, response } from "../../../../server/api/operation.ts";
 import { ClusterParams, doubtful, LostRanges } from "../../../../server/api/schemas.ts";

@@ -1,6 +1,6 @@
 import { ONE_MACHINE_NOTE } from "../../../../lib/autoscale/live_settings.ts";
 import { jsonAnswer } from "../../../../nodes/http/json_answer.ts";
-import { startAutoscaler, stopAutoscaler } from "../../../../server/actions/autoscale_acts.ts";
+import { startAutoscaler, stopAutoscaler } from "../../../../server/actions/autoscale_actions.ts";
 import { jsonBody, parse } from "../../../../server/api/input.ts";
 import {
   jsonRequest,

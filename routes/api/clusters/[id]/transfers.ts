@@ -2,7 +2,7 @@ import { withDeprecatedFieldsThroughout } from "../../../../lib/deprecated_names
 import { type OperationsOf, response } from "../../../../server/api/operation.ts";
 import { ClusterParams } from "../../../../server/api/schemas.ts";
 import { CHANGE_REFUSALS, Transfers } from "../../../../server/api/schemas_membership.ts";
-import { transfersOf } from "../../../../server/actions/membership_acts.ts";
+import { transfersOf } from "../../../../server/actions/membership_actions.ts";
 import { clusterOf, define } from "../../../../server/define.ts";
 import { jsonAnswer } from "../../../../nodes/http/json_answer.ts";
 

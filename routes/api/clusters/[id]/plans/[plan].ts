@@ -1,6 +1,6 @@
 import { type OperationsOf, response } from "../../../../../server/api/operation.ts";
 import { CHANGE_REFUSALS, PlanParams } from "../../../../../server/api/schemas_membership.ts";
-import { discardChange } from "../../../../../server/actions/membership_acts.ts";
+import { discardChange } from "../../../../../server/actions/membership_actions.ts";
 import { clusterOf, define } from "../../../../../server/define.ts";
 
 export const handler = define.handlers({

@@ -1,4 +1,4 @@
-import { actOnNode } from "../../../../../server/actions/node_acts.ts";
+import { actOnNode } from "../../../../../server/actions/node_actions.ts";
 import { clusterOf, define } from "../../../../../server/define.ts";
 
 export const handler = define.handlers({

@@ -4,7 +4,7 @@ import {
   response,
 } from "../../../../../../server/api/operation.ts";
 import { ActParams, ClusterWithRing } from "../../../../../../server/api/schemas.ts";
-import { actOnNode } from "../../../../../../server/actions/node_acts.ts";
+import { actOnNode } from "../../../../../../server/actions/node_actions.ts";
 import { clusterOf, define } from "../../../../../../server/define.ts";
 import { jsonAnswer } from "../../../../../../nodes/http/json_answer.ts";
 
