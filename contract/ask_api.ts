@@ -5,7 +5,7 @@
 import { commandLine } from "../lib/text/command.ts";
 import type { Problem } from "./api.ts";
 
-export type Answer<T> =
+export type ApiResult<T> =
   | { readonly ok: true; readonly status: number; readonly value: T; readonly node: string | null }
   | { readonly ok: false; readonly problem: Problem; readonly node: string | null };
 
@@ -15,7 +15,7 @@ export async function askApi<T>(
   fetchFrom: Fetch,
   url: string,
   init: RequestInit = {},
-): Promise<Answer<T>> {
+): Promise<ApiResult<T>> {
   let response: Response;
   let text: string;
   try {

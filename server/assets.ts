@@ -119,11 +119,11 @@ export async function buildAssets(
   cached: typeof cachedBundles = cachedBundles,
 ): Promise<Assets> {
   try {
-    if (IS_PACKAGE) return gather(await readBuiltScripts(), null);
+    if (IS_PACKAGE) return collectAssets(await readBuiltScripts(), null);
     const bundle = () => bundleIslands().catch(retryAfterFetch(fetchMissing));
-    return gather(await cached(ownPath("."), bundle), null);
+    return collectAssets(await cached(ownPath("."), bundle), null);
   } catch (error) {
-    return gather(new Map(), warningFor(error));
+    return collectAssets(new Map(), warningFor(error));
   }
 }
 
@@ -145,7 +145,7 @@ function warningFor(error: unknown): string {
 /**
  * Collects the style sheets, fonts, pictures and the given bundles, and gives each its URL path.
  */
-export function gather(bundles: Bundles, warning: string | null): Assets {
+export function collectAssets(bundles: Bundles, warning: string | null): Assets {
   const named = new Map<string, Asset>([
     ...Object.entries(STYLES)
       .map(([name, text]) => [`${name}.css`, { body: bytes(text), contentType: CSS }] as const),

@@ -2,7 +2,12 @@
  * The lines and the JSON field with which `admin status` describes the cluster's last restore.
  * Warnings about a restore come from the nodes instead.
  */
-import { accountOf, isChecked, isRecent, type RestoreReport } from "../../lib/health/restores.ts";
+import {
+  describeRestore,
+  isChecked,
+  isRecent,
+  type RestoreReport,
+} from "../../lib/health/restores.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
 import { wrapped } from "./output.ts";
 
@@ -37,5 +42,5 @@ export function restoreField(restore: RestoreReport | undefined): object | null 
 export function restoreLines(restore: RestoreReport | undefined, nowMs: number): string[] {
   if (restore === undefined) return [];
   const isOld = restore.at !== undefined && !isRecent(Date.parse(restore.at), nowMs);
-  return accountOf(restore).slice(0, isOld ? 1 : undefined).flatMap((line) => wrapped(line));
+  return describeRestore(restore).slice(0, isOld ? 1 : undefined).flatMap((line) => wrapped(line));
 }

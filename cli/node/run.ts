@@ -214,7 +214,7 @@ function fail(error: unknown): void {
   const hints = variables.warnings.map(({ text }) => ` (${text})`).join("");
   if (expected) logStartError(namingSources(error.message, given) + hints);
   else logDefect("Internal error, the node stops", error);
-  const mayPass = error instanceof StartError ? error.mayPass : isSystemError(error);
-  if (mayPass) exitAfterOutput(retryExitCode);
+  const isTemporary = error instanceof StartError ? error.isTemporary : isSystemError(error);
+  if (isTemporary) exitAfterOutput(retryExitCode);
   else exitAfterOutput(expected ? EXIT_USAGE : EXIT_DEFECT);
 }

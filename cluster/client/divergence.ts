@@ -37,7 +37,7 @@ export class DivergenceWatch {
    * Returns the estimated number of keys that differ on the nodes at these URLs, or null if no two
    * nodes have trees to compare.
    */
-  async look(nodes: readonly string[]): Promise<number | null> {
+  async poll(nodes: readonly string[]): Promise<number | null> {
     if (this.pollsToSkip > 0) {
       this.pollsToSkip--;
       return this.last;

@@ -25,7 +25,7 @@ function watched(nodes: Record<string, Record<string, string> | null>, ranges = 
     return Promise.resolve(trees);
   };
   const watch = new DivergenceWatch({ ask: ask as ClusterClient["ask"] });
-  return { poll: () => watch.look(Object.keys(nodes)), asked };
+  return { poll: () => watch.poll(Object.keys(nodes)), asked };
 }
 
 Deno.test("divergence: a key counts when a replica has been stale since the last poll", async () => {

@@ -57,7 +57,7 @@ export class LiveRecovery {
         // started or stopped.
         const obstacle = await this.obstacle().catch((): Obstacle => "change");
         pollTookMs = (nowUs() - atUs) / 1_000;
-        timer.saw(atUs, obstacle, () => obstacle === "gap" && this.isRefilling);
+        timer.recordPoll(atUs, obstacle, () => obstacle === "gap" && this.isRefilling);
       }
       if (healedAtUs < Infinity && timer.result !== null) {
         return pollTookMs > Math.max(POLL_DURATION_MS_MAX, timer.result.ms)
@@ -74,7 +74,7 @@ export class LiveRecovery {
     if (!faults.isAtRest) return "change";
     const ring = timer.hasChanges ? await this.settledRing() : undefined;
     if (ring === null) return "change";
-    if (ring !== undefined && !timer.hasWantedMembers(ring)) return "refusal";
+    if (ring !== undefined && !timer.hasExpectedMembers(ring)) return "refusal";
     const statuses = await Promise.all(view.running.map((id) => view.status(id)));
     this.isRefilling = statuses.some(({ recovery }) => recovery.status !== "settled");
     if (statuses.some(({ hints }) => Object.values(hints).some((count) => count > 0))) {

@@ -151,7 +151,7 @@ class LiveMeter implements RunMeter {
       state = await untilConverged(view, state.keysDiffering, this.scenario.config.timeoutMs);
       const tookMs = (nowUs() - this.healedAtUs) / 1_000;
       if (state.converged) return { ms: tookMs };
-      const why = wait.whyOver(
+      const why = wait.reasonToStop(
         tookMs,
         state.hintsLeft > 0,
         () => state.keysDiffering.length,

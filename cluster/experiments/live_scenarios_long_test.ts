@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { whySpoiled } from "../../lib/experiments/figures/lag.ts";
+import { describeDistortingLag } from "../../lib/experiments/figures/lag.ts";
 import { MeasuredRun } from "../../lib/experiments/figures/measured_run.ts";
 import { figuresOf } from "../../lib/experiments/figures/pool.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -38,7 +38,7 @@ Deno.test("real processes have zones, recurring faults and work, and a stall is 
     row.messages > 40 && row.bytes > 50 * row.messages && row.busiest > 1.1,
     JSON.stringify(row),
   );
-  assert.notEqual(whySpoiled(lags, "times"), null, JSON.stringify(lags));
+  assert.notEqual(describeDistortingLag(lags, "times"), null, JSON.stringify(lags));
 });
 
 Deno.test("on real processes too, a refill takes the time that its bytes need", async () => {

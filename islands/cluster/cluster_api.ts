@@ -14,7 +14,7 @@ import type {
   ReadEnvelope,
   WriteEnvelope,
 } from "../../contract/api.ts";
-import { type Answer, askApi, type Fetch, jsonInit } from "../../contract/ask_api.ts";
+import { type ApiResult, askApi, type Fetch, jsonInit } from "../../contract/ask_api.ts";
 
 export interface ReadOptions {
   /** The id of the node to ask. If undefined, any running node is asked. */
@@ -61,40 +61,40 @@ export class ClusterApi {
     return `${this.#base}/events`;
   }
 
-  cluster(): Promise<Answer<ClusterDetail>> {
+  cluster(): Promise<ApiResult<ClusterDetail>> {
     return this.#call("", {});
   }
 
   /** Stops or restarts all nodes. */
-  actOnAll(act: ClusterAct): Promise<Answer<ClusterDetail>> {
+  actOnAll(act: ClusterAct): Promise<ApiResult<ClusterDetail>> {
     return this.#call(`/${act}`, { method: "POST" });
   }
 
-  loads(): Promise<Answer<{ readonly runs: readonly LoadRunView[] }>> {
+  loads(): Promise<ApiResult<{ readonly runs: readonly LoadRunView[] }>> {
     return this.#call("/load", {});
   }
 
-  act(node: string, act: NodeAct): Promise<Answer<unknown>> {
+  act(node: string, act: NodeAct): Promise<ApiResult<unknown>> {
     return this.#call(`/nodes/${encodeURIComponent(node)}/${act}`, { method: "POST" });
   }
 
   /** Asks for the plan of a membership change. No data moves until the plan is committed. */
-  planChange(change: WantedChange): Promise<Answer<ChangePlan>> {
+  planChange(change: WantedChange): Promise<ApiResult<ChangePlan>> {
     return this.#change(change, "plan=true");
   }
 
   /** Commits the change exactly as planned. */
-  commitChange(change: WantedChange, planId: string): Promise<Answer<ChangePlan>> {
+  commitChange(change: WantedChange, planId: string): Promise<ApiResult<ChangePlan>> {
     return this.#change(change, `planId=${encodeURIComponent(planId)}`);
   }
 
   /** Tells the server that the plan will not be committed. */
-  discardPlan(planId: string): Promise<Answer<unknown>> {
+  discardPlan(planId: string): Promise<ApiResult<unknown>> {
     return this.#call(`/plans/${encodeURIComponent(planId)}`, { method: "DELETE" });
   }
 
   /** Accepts the loss of the lost and doubtful ranges, provided that they still match `planId`. */
-  acceptLoss(planId: string): Promise<Answer<unknown>> {
+  acceptLoss(planId: string): Promise<ApiResult<unknown>> {
     return this.#call(`/accept-loss?planId=${encodeURIComponent(planId)}`, { method: "POST" });
   }
 
@@ -115,15 +115,15 @@ export class ClusterApi {
   /**
    * Reads a key. An absent key yields a 404 problem, which may carry the context of its tombstone.
    */
-  get(key: string, { node, r }: ReadOptions): Promise<Answer<ReadEnvelope>> {
+  get(key: string, { node, r }: ReadOptions): Promise<ApiResult<ReadEnvelope>> {
     return this.#call(kvPath(key, { node, r }), { headers: ACCEPT_JSON });
   }
 
-  list(page: PageQuery, options: ReadOptions): Promise<Answer<Shape<"Listing">>> {
+  list(page: PageQuery, options: ReadOptions): Promise<ApiResult<Shape<"Listing">>> {
     return this.#call(`/kv${searchOf({ ...options, ...page })}`, {});
   }
 
-  put(key: string, value: string, options: WriteOptions): Promise<Answer<WriteEnvelope>> {
+  put(key: string, value: string, options: WriteOptions): Promise<ApiResult<WriteEnvelope>> {
     return this.#call(kvPath(key, { node: options.node, w: options.w }), {
       method: "PUT",
       headers: { ...ACCEPT_JSON, ...PLAIN_TEXT, ...contextHeader(options.context) },
@@ -131,7 +131,7 @@ export class ClusterApi {
     });
   }
 
-  remove(key: string, options: WriteOptions): Promise<Answer<WriteEnvelope>> {
+  remove(key: string, options: WriteOptions): Promise<ApiResult<WriteEnvelope>> {
     return this.#call(kvPath(key, { node: options.node, w: options.w }), {
       method: "DELETE",
       headers: { ...ACCEPT_JSON, ...contextHeader(options.context) },
@@ -139,29 +139,29 @@ export class ClusterApi {
   }
 
   /** Injects a fault, which lasts until it is ended. */
-  beginFault(order: FaultOrder): Promise<Answer<ActiveFault>> {
+  beginFault(order: FaultOrder): Promise<ApiResult<ActiveFault>> {
     return this.#call("/faults", jsonInit("POST", order));
   }
 
   /** Ends the fault with this id, or all faults if no id is given. */
-  endFaults(id?: number): Promise<Answer<unknown>> {
+  endFaults(id?: number): Promise<ApiResult<unknown>> {
     return this.#call(id === undefined ? "/faults" : `/faults/${id}`, { method: "DELETE" });
   }
 
   /** Turns the autoscaler on with these settings, or off if they are null. */
-  autoscale(settings: AutoscaleSettings | null): Promise<Answer<unknown>> {
+  autoscale(settings: AutoscaleSettings | null): Promise<ApiResult<unknown>> {
     return this.#call(
       "/autoscale",
       settings === null ? { method: "DELETE" } : jsonInit("PUT", settings),
     );
   }
 
-  startLoad(body: Readonly<Record<string, unknown>>): Promise<Answer<LoadRunView>> {
+  startLoad(body: Readonly<Record<string, unknown>>): Promise<ApiResult<LoadRunView>> {
     return this.#call("/load", jsonInit("POST", body));
   }
 
   /** Fetches one load run, including its time series. */
-  load(run: number): Promise<Answer<LoadRunView>> {
+  load(run: number): Promise<ApiResult<LoadRunView>> {
     return this.#call(`/load/${run}`, {});
   }
 
@@ -185,11 +185,11 @@ export class ClusterApi {
   changeLoad(
     run: number,
     change: { readonly name?: string; readonly kept?: boolean },
-  ): Promise<Answer<LoadRunView>> {
+  ): Promise<ApiResult<LoadRunView>> {
     return this.#call(`/load/${run}`, jsonInit("PUT", change));
   }
 
-  deleteLoad(run: number): Promise<Answer<unknown>> {
+  deleteLoad(run: number): Promise<ApiResult<unknown>> {
     return this.#call(`/load/${run}`, { method: "DELETE" });
   }
 
@@ -198,15 +198,15 @@ export class ClusterApi {
     return `${this.#base}/load/${run}/files/${file}`;
   }
 
-  stopLoad(run: number): Promise<Answer<LoadRunView>> {
+  stopLoad(run: number): Promise<ApiResult<LoadRunView>> {
     return this.#call(`/load/${run}/stop`, { method: "POST" });
   }
 
-  clearLoads(): Promise<Answer<unknown>> {
+  clearLoads(): Promise<ApiResult<unknown>> {
     return this.#call("/load", { method: "DELETE" });
   }
 
-  #call<T>(path: string, init: RequestInit): Promise<Answer<T>> {
+  #call<T>(path: string, init: RequestInit): Promise<ApiResult<T>> {
     return askApi(this.#fetch, this.#base + path, init);
   }
 }

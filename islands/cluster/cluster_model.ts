@@ -4,7 +4,7 @@
  */
 import { batch, computed, type ReadonlySignal, type Signal, signal } from "@preact/signals";
 import type { AutoscaleSettings } from "../../lib/autoscale/live_settings.ts";
-import type { Answer } from "../../contract/ask_api.ts";
+import type { ApiResult } from "../../contract/ask_api.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -337,7 +337,7 @@ export class ClusterModel {
   }
 
   /** Turns the autoscaler on with these settings, or off if they are null. */
-  autoscale(settings: AutoscaleSettings | null): Promise<Answer<unknown>> {
+  autoscale(settings: AutoscaleSettings | null): Promise<ApiResult<unknown>> {
     return this.#api.autoscale(settings);
   }
 
@@ -350,7 +350,7 @@ export class ClusterModel {
     return this.#onCluster("accept-loss", () => this.#api.acceptLoss(planId));
   }
 
-  async #onCluster(act: string, call: () => Promise<Answer<unknown>>): Promise<void> {
+  async #onCluster(act: string, call: () => Promise<ApiResult<unknown>>): Promise<void> {
     if (this.busy.value !== null) return;
     this.busy.value = `all:${act}`;
     this.clusterProblem.value = null;

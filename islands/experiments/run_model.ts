@@ -1,6 +1,6 @@
 /** The state of a run's page: the run, and its report, which grows as points finish. */
 import { signal } from "@preact/signals";
-import type { Answer } from "../../contract/ask_api.ts";
+import type { ApiResult } from "../../contract/ask_api.ts";
 import type { Problem } from "../../contract/api.ts";
 import type { ReportView, RunState, RunView } from "../../contract/run_api.ts";
 import type { RunsApi } from "./runs_api.ts";
@@ -45,7 +45,7 @@ export class RunModel {
     return this.#act(() => this.api.resume(this.run.peek().id));
   }
 
-  async #act(act: () => Promise<Answer<RunView>>): Promise<void> {
+  async #act(act: () => Promise<ApiResult<RunView>>): Promise<void> {
     if (this.busy.peek()) return;
     this.busy.value = true;
     const answer = await act();

@@ -98,7 +98,7 @@ function callsOf({ recorder }: Timeline, operation, at: string, node: string) {
 
 /** Checks what one sentence says of one replica. */
 function checkDeed(timeline: Timeline, operation, at: string, name: string, deed: string): void {
-  const { recorder, things, finished: { driver, simulation } } = timeline;
+  const { recorder, valueNames, finished: { driver, simulation } } = timeline;
   const { id, key, kind, startedAt, endedAt, outcome, acks } = operation;
   const node = name.replace("stand-in ", "");
   const isInTime = deed === "stored it" || deed.startsWith("had ");
@@ -119,7 +119,7 @@ function checkDeed(timeline: Timeline, operation, at: string, name: string, deed
       timeline.frameAt(step.at).keys.find((each) => each.key === key)?.copies
         .find((copy) => copy.node === node)?.siblings ?? []
     );
-    assert.ok(held.some((siblings) => deed === `had ${things.inWords(siblings)}`), name);
+    assert.ok(held.some((siblings) => deed === `had ${valueNames.inWords(siblings)}`), name);
     return;
   }
   const answers = callsOf(timeline, operation, at, node).map((call) =>
@@ -130,7 +130,7 @@ function checkDeed(timeline: Timeline, operation, at: string, name: string, deed
   const fits = (answer) =>
     isInTime
       ? answer?.endedAt <= endedAt &&
-        (kind !== "get" || deed === `had ${things.inWords(answer.content.siblings)}`)
+        (kind !== "get" || deed === `had ${valueNames.inWords(answer.content.siblings)}`)
       : deed === "answered later"
       ? answer !== undefined
       : answer === undefined || answer.endedAt > endedAt - 10_000 ||
@@ -140,12 +140,12 @@ function checkDeed(timeline: Timeline, operation, at: string, name: string, deed
 
 /** Returns what each form of sentence claims. A sentence of any other form fails the test. */
 function claimsOf(timeline: Timeline, explanation, sentence) {
-  const { things, scenario, operations, finished: { driver: { history } } } = timeline;
+  const { valueNames, scenario, operations, finished: { driver: { history } } } = timeline;
   const labelOf = (each) =>
     SHOPPERS[each.client] === undefined
-      ? things.labelOf(each)
+      ? valueNames.labelOf(each)
       : `${SHOPPERS[each.client]}’s ${
-        each.kind === "get" ? "read" : `write of ${things.inWords([each])}`
+        each.kind === "get" ? "read" : `write of ${valueNames.inWords([each])}`
       }`;
   const named = (label: string) => {
     const found = operations.find((each) =>
@@ -232,10 +232,10 @@ function claimsOf(timeline: Timeline, explanation, sentence) {
       }
     }],
     [/^(.+) returned (“.+”)\.$/, (label, values) => {
-      assert.equal(values, things.inWords(named(label).returned.map((id) => history.get(id))));
+      assert.equal(values, valueNames.inWords(named(label).returned.map((id) => history.get(id))));
     }],
     [/^(.+) had not seen (“.+”)\.$/, (label, value) => {
-      assert.deepEqual([named(label), value], [last, things.inWords([first])]);
+      assert.deepEqual([named(label), value], [last, valueNames.inWords([first])]);
       assert.ok(!hadSeen(history, last.id, first.id));
     }],
     [/^No owner answered, and stand-ins alone/, () => {

@@ -4,7 +4,7 @@
 import { lastIndexWhere } from "../../lib/dynamo/util/search.ts";
 import { stepSentence } from "../../lib/simulation/time_machine/message_words.ts";
 import type { Recorder } from "../../lib/simulation/time_machine/recorder.ts";
-import type { Things } from "../../lib/simulation/time_machine/things.ts";
+import type { ValueNames } from "../../lib/simulation/time_machine/value_names.ts";
 
 /** The most events that are described for one instant. */
 const HAPPENED_MAX = 5;
@@ -20,7 +20,11 @@ export function instantsOf({ steps, messages, notes }: Recorder): Instants {
 }
 
 /** Describes the faults and the events that nodes handled at exactly the time `at`. */
-export function happenedAt({ steps, notes }: Recorder, at: number, things: Things): string[] {
+export function happenedAt(
+  { steps, notes }: Recorder,
+  at: number,
+  valueNames: ValueNames,
+): string[] {
   const texts: string[] = [];
   for (let i = firstFrom(notes.length, (i) => notes[i]?.at ?? 0, at); notes[i]?.at === at; i++) {
     const note = notes[i];
@@ -28,7 +32,7 @@ export function happenedAt({ steps, notes }: Recorder, at: number, things: Thing
   }
   for (let i = firstFrom(steps.length, (i) => steps[i]?.at ?? 0, at); steps[i]?.at === at; i++) {
     const step = steps[i];
-    if (step !== undefined) texts.push(`${step.node}: ${stepSentence(step, things)}`);
+    if (step !== undefined) texts.push(`${step.node}: ${stepSentence(step, valueNames)}`);
   }
   const more = texts.length - HAPPENED_MAX;
   return more > 0 ? [...texts.slice(0, HAPPENED_MAX), `and ${more} more`] : texts;

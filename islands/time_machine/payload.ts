@@ -19,7 +19,7 @@ interface Content {
 }
 
 export function payloadOf(message: RecordedMessage, timeline: Timeline): Payload | null {
-  const { things, requests, operations } = timeline;
+  const { valueNames, requests, operations } = timeline;
   const outer = message.content as Content;
   const content = outer.request ?? outer.reply ?? outer;
   const operation = requests.operationOf(message);
@@ -28,5 +28,5 @@ export function payloadOf(message: RecordedMessage, timeline: Timeline): Payload
   if (key === undefined) return null;
   const values = content.siblings?.map(({ value }) => value) ??
     (content.value === undefined ? [] : [content.value]);
-  return { key, operation, writes: values.map((value) => things.writerOf(value)) };
+  return { key, operation, writes: values.map((value) => valueNames.writerOf(value)) };
 }

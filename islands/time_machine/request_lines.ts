@@ -1,5 +1,5 @@
 /** Describes the clients' requests, and their results up to a given time, for the clients' log. */
-import { quotedValues } from "../../lib/simulation/time_machine/things.ts";
+import { quotedValues } from "../../lib/simulation/time_machine/value_names.ts";
 import { clientName } from "./client_names.ts";
 import type { OperationView, RunView } from "./protocol.ts";
 

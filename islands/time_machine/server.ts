@@ -22,7 +22,7 @@ import {
 import type { RecordedMessage, RecordedStep } from "../../lib/simulation/time_machine/recorder.ts";
 import { replicationOf } from "../../lib/simulation/time_machine/replication.ts";
 import { withRoomFor } from "../../lib/simulation/time_machine/room.ts";
-import type { Things } from "../../lib/simulation/time_machine/things.ts";
+import type { ValueNames } from "../../lib/simulation/time_machine/value_names.ts";
 import { editable, Timeline, TimelineError } from "../../lib/simulation/time_machine/timeline.ts";
 import { type Explanation, Why } from "../../lib/simulation/time_machine/why.ts";
 import type { FaultHook } from "../../lib/simulation/world/fault_hook.ts";
@@ -91,7 +91,7 @@ export class TimelineServer {
     const at = shownAt === timeline.healedAt ? shownAt - 1 : shownAt;
     return {
       frame: { ...timeline.frameAt(at, key), at: shownAt },
-      happened: happenedAt(timeline.recorder, at, timeline.things),
+      happened: happenedAt(timeline.recorder, at, timeline.valueNames),
     };
   }
 
@@ -119,7 +119,7 @@ export class TimelineServer {
   /** Describes the main run's message at `index`, and what caused it. */
   describe(index: number): MessageStory | null {
     const message = this.main?.recorder.messages[index];
-    return this.main && message ? storyOf(message, this.main.things) : null;
+    return this.main && message ? storyOf(message, this.main.valueNames) : null;
   }
 
   private edited(scenario: Scenario): Timeline {
@@ -191,7 +191,7 @@ function scenarioOf({ scenario, faults, operations }: Opened): Scenario {
 }
 
 function viewOf(timeline: Timeline): RunView {
-  const { scenario, recorder, finished, marks, endAt, healedAt, result, things } = timeline;
+  const { scenario, recorder, finished, marks, endAt, healedAt, result, valueNames } = timeline;
   const processes = ["clients", ...finished.simulation.machines.map(({ id }) => id)];
   const messages = columnsOf(recorder.messages, processes);
   const labelled = recorder.messages.slice(0, LABELS_MAX);
@@ -201,7 +201,7 @@ function viewOf(timeline: Timeline): RunView {
     shownUntil: healedAt ?? endAt,
     marks,
     messages,
-    labels: labelled.map((each) => messageLabel(each, things)),
+    labels: labelled.map((each) => messageLabel(each, valueNames)),
     payloads: labelled.map((each) => payloadOf(each, timeline)),
     typicalUs: typicalUsOf(messages),
     instants: instantsOf(recorder),
@@ -217,7 +217,7 @@ function viewOf(timeline: Timeline): RunView {
   };
 }
 
-function operationView(operation: Operation, { things, requests }: Timeline): OperationView {
+function operationView(operation: Operation, { valueNames, requests }: Timeline): OperationView {
   const { id, kind, key, parents, returned, node, startedAt, endedAt, outcome } = operation;
   const { act, client, acks, reason, options, listed, merge: rule } = operation;
   const writes = kind === "get" ? operation.returned : [id];
@@ -236,8 +236,8 @@ function operationView(operation: Operation, { things, requests }: Timeline): Op
     node,
     outcome,
     client,
-    values: [...writes.flatMap((write) => things.writtenBy(write) ?? []), ...operation.foreign],
-    ...(rule === undefined ? {} : { merged: { rule, value: things.merged(returned, rule) } }),
+    values: [...writes.flatMap((write) => valueNames.writtenBy(write) ?? []), ...operation.foreign],
+    ...(rule === undefined ? {} : { merged: { rule, value: valueNames.merged(returned, rule) } }),
     acks,
     reason,
     needed: isWrite(operation) ? options.w : options.r,
@@ -245,23 +245,23 @@ function operationView(operation: Operation, { things, requests }: Timeline): Op
   };
 }
 
-function storyOf(message: RecordedMessage, things: Things): MessageStory {
+function storyOf(message: RecordedMessage, valueNames: ValueNames): MessageStory {
   const causes: { at: number; text: string }[] = [];
   let cause: RecordedMessage | RecordedStep | null = message.sentBy;
   while (cause !== null && causes.length < CAUSES_MAX) {
     if ("sentBy" in cause) {
       const { from, to, sentAt } = cause;
-      causes.push({ at: sentAt, text: `${from} to ${to}: ${messageSentence(cause, things)}` });
+      causes.push({ at: sentAt, text: `${from} to ${to}: ${messageSentence(cause, valueNames)}` });
       cause = cause.sentBy;
     } else {
       const { node, at } = cause;
       // A step that a message caused is skipped, because that message, which is listed next, says
       // the same.
       if (cause.cause === null || !("sentBy" in cause.cause)) {
-        causes.push({ at, text: `${node}: ${stepSentence(cause, things)}` });
+        causes.push({ at, text: `${node}: ${stepSentence(cause, valueNames)}` });
       }
       cause = cause.cause;
     }
   }
-  return { text: messageSentence(message, things), lost: message.lost, causes };
+  return { text: messageSentence(message, valueNames), lost: message.lost, causes };
 }

@@ -1,7 +1,7 @@
 /** Builds the captions below the stage: one sentence for each event that concerns a key. */
 import type { Mark } from "../../lib/simulation/time_machine/marks.ts";
 import { silenceOf } from "../../lib/simulation/time_machine/request_records.ts";
-import { quotedValues } from "../../lib/simulation/time_machine/things.ts";
+import { quotedValues } from "../../lib/simulation/time_machine/value_names.ts";
 import { listed } from "../../lib/text/format.ts";
 import { clientName } from "./client_names.ts";
 import type { OperationView, RunView } from "./protocol.ts";

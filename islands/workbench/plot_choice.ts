@@ -1,7 +1,7 @@
 /** Reads and edits the question's `plots` as two choices: the figures to plot, and the x axis. */
 import { labelOf, stepsOf } from "../../lib/experiments/questions/varied.ts";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
-import { FIGURES, isFigure, ONLY_OF } from "../../lib/experiments/figures/figures.ts";
+import { FIGURES, isFigure, OPERATION_OF_FIGURE } from "../../lib/experiments/figures/figures.ts";
 import { listed, shorten } from "../../lib/text/format.ts";
 import { listOf, plainPath, type Question, variedOf, without } from "./question.ts";
 
@@ -85,7 +85,7 @@ export function withFigures(question: Question, figures: readonly string[]): Que
  */
 function isPerOperation({ y }: Question): boolean {
   const name = `${y}`;
-  return !isFigure(name) || !(FIGURES[name].isOfCluster || name in ONLY_OF);
+  return !isFigure(name) || !(FIGURES[name].isClusterWide || name in OPERATION_OF_FIGURE);
 }
 
 export function plotsPerOperation(question: Question): boolean {

@@ -28,7 +28,7 @@ export function hasLines({ status, headers }: Omit<Reply, "bytes">): boolean {
   return status === 200 && isBatchType(headers.get("content-type"));
 }
 
-export type Answer = { readonly response: Response } | Refusal;
+export type HttpAttempt = { readonly response: Response } | Refusal;
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
@@ -38,7 +38,7 @@ export class NotConnected extends Error {
 }
 
 /** Returns the node's response, whatever its status, or the reason why none came. Never rejects. */
-export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<Answer> {
+export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<HttpAttempt> {
   const answer = await exchange(fetchTransport(fetch), request);
   if (!("reply" in answer)) return answer;
   const { status, headers, bytes } = answer.reply;

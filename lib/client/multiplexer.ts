@@ -10,7 +10,7 @@ import type { ClientHost } from "./host.ts";
 import { aborted, hasLines, type NodeRequest, timedOut } from "./http.ts";
 import {
   badAnswer,
-  isPassingStatus,
+  isTransientStatus,
   type Refusal,
   refusalOf,
   refused,
@@ -36,7 +36,7 @@ const UNBATCHED_MS = 60_000;
 export function lacksBatches(reply: Omit<Reply, "bytes">): boolean {
   const { status } = reply;
   const isFailure = status >= 500 && status !== 501;
-  return !(hasLines(reply) || status === 401 || isFailure || isPassingStatus(status));
+  return !(hasLines(reply) || status === 401 || isFailure || isTransientStatus(status));
 }
 
 export class Multiplexer {

@@ -239,7 +239,7 @@ export function refusalOf(reply: Reply): Refusal {
 }
 
 /** True if the status is temporary: the node, or a proxy in front of it, is busy or not ready. */
-export function isPassingStatus(status: number): boolean {
+export function isTransientStatus(status: number): boolean {
   return [408, 429, 502, 503, 504].includes(status);
 }
 

@@ -11,7 +11,7 @@ import type { ClusterLauncher } from "./engines/live_cluster.ts";
 import type { Parameters, ParameterValue, Values } from "../config/parameters.ts";
 import { readParameters } from "../config/parameters.ts";
 import type { Cell, Row, SummaryPart } from "../tables/rows.ts";
-import { whySpoiled } from "./figures/lag.ts";
+import { describeDistortingLag } from "./figures/lag.ts";
 import type { Memory } from "./memory.ts";
 import type { PlotSpec, Series } from "./plot_spec.ts";
 
@@ -279,7 +279,7 @@ export function defineExperiment<P extends Parameters, Point>(
       definition.validate?.(values, engine);
       const points = definition.points(values, engine);
       const checks = (rows: readonly Row[], series: Series): (Check | NotChecked)[] => {
-        const hasLagged = whySpoiled(series.lag, "times") !== null;
+        const hasLagged = describeDistortingLag(series.lag, "times") !== null;
         return definition.checks({ engine, values, rows, series }).map((check) =>
           hasLagged && "passed" in check && !definition.despiteLag?.test(check.name)
             ? notCheckedForLag(check)

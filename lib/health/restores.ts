@@ -89,7 +89,7 @@ function formatTime(time: string | number): string {
  * Returns sentences that give the restore's name and the time of each disk, and that say if some
  * times are unknown.
  */
-export function accountOf(restore: RestoreReport): string[] {
+export function describeRestore(restore: RestoreReport): string[] {
   const { name, at, disks = [] } = restore;
   const times = disks.map(({ id, lastRanAt, empty }) => {
     if (empty) return `${id} none (it was empty)`;

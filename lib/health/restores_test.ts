@@ -1,6 +1,6 @@
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import type { RestoredDisk } from "../dynamo/membership/membership_state.ts";
-import { accountOf, apartWarnings, reportOf, type RestoreReport } from "./restores.ts";
+import { apartWarnings, describeRestore, reportOf, type RestoreReport } from "./restores.ts";
 
 const HOUR_MS = 3_600_000;
 const AT_MS = Date.parse("2027-03-04T09:00:00Z");
@@ -39,7 +39,7 @@ Deno.test("restores: the warning names both ends and both causes, and lasts for 
 });
 
 Deno.test("restores: an unknown time leaves the check open, and an empty disk does not", () => {
-  const account = (restore: RestoreReport): string => accountOf(restore).join(" ");
+  const account = (restore: RestoreReport): string => describeRestore(restore).join(" ");
   match(account(restoreOf(0, "empty")), /n1 2027-03-04T09:00:00Z, n2 none \(it was empty\)\.$/);
   doesNotMatch(account(restoreOf(0, "empty")), /could not be made/);
   match(account(restoreOf(0, "unknown")), /n2 unknown\. The check .* could not be made/);

@@ -42,7 +42,7 @@ function destructionRisk(situation: Situation, goes: NodeId, { lost }: Change): 
   const { view: { ranges }, asker: { config: { w } } } = situation;
   const known = new Set(startsOf(situation.losses));
   const othersOf = (range: RangeView): NodeId[] =>
-    situation.unsureOf(range).filter((id) => id !== goes);
+    situation.unreliableOwnersOf(range).filter((id) => id !== goes);
   const risked = ranges.filter((range) =>
     !known.has(range.start) && range.primaries.includes(goes) &&
     1 + othersOf(range).length >= Math.min(w, W_MIN)

@@ -115,7 +115,7 @@ export class Situation {
   /**
    * Returns the owners of the range whose disks may lack its acknowledged writes, or may be gone.
    */
-  unsureOf({ primaries }: RangeView): NodeId[] {
+  unreliableOwnersOf({ primaries }: RangeView): NodeId[] {
     return primaries.filter((id) => {
       const report = this.view.members.get(id) ?? null;
       const condition = conditionOf(report);

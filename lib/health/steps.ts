@@ -65,7 +65,7 @@ const startAgain: Step = (nodes, situation) => {
   const one = nodes.length === 1 ? "it" : "one";
   const isAtRisk = ranges.some((range) =>
     range.primaries.some((id) => nodes.includes(id)) &&
-    situation.unsureOf(range).length >= Math.min(w, W_MIN, range.primaries.length)
+    situation.unreliableOwnersOf(range).length >= Math.min(w, W_MIN, range.primaries.length)
   );
   const mayRemove = !isAtRisk && situation.cuts.size === 0 &&
     members.size - nodes.length >= Math.max(r, w);

@@ -10,7 +10,7 @@ import { type Counters, newCounters } from "../dynamo/counters.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import { DURATION_MS_MAX, type Fault } from "../faults/faults.ts";
 import type { Machine } from "../simulation/world/machine.ts";
-import { isMoving } from "../simulation/world/tasks.ts";
+import { isInFlight } from "../simulation/world/tasks.ts";
 import { formatSpan } from "../text/format.ts";
 import type { Untimed } from "./live_run.ts";
 import type { ApplicationProcess } from "./processes/application_process.ts";
@@ -345,7 +345,7 @@ export function clusterOf(
     async settle() {
       repair.begins("settle");
       live.end(() => true);
-      const underWay = new Set(world.waiting.filter(isMoving));
+      const underWay = new Set(world.waiting.filter(isInFlight));
       const startedByMs = cluster.nowMs + Math.min(START_MS, convergeWithinMs / 2);
       let caughtUpAtMs = processes.declared.length > 0 ? cluster.nowMs + CLOSE_MS : 0;
       await until("settle()", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Run } from "../simulation/run.ts";
 import { parseScenarioText } from "../simulation/scenario/scenario.ts";
-import { Things } from "../simulation/time_machine/things.ts";
+import { ValueNames } from "../simulation/time_machine/value_names.ts";
 import { fuzz, fuzzOn } from "./fuzz.ts";
 import { BROWSER } from "./platform.ts";
 import { simulate } from "./simulate.ts";
@@ -37,7 +37,9 @@ Deno.test("fuzz: the user's error has the seed, the needed faults in words, and 
   assert.match(run.scenario.name, /two carts/);
   run.advance(Infinity);
   const { history } = run.driver;
-  const shown = history.operations.at(-1).returned.map((put) => new Things(history).writtenBy(put));
+  const shown = history.operations.at(-1).returned.map((put) =>
+    new ValueNames(history).writtenBy(put)
+  );
   assert.deepEqual(shown.sort(), ["crème", "milk"]);
 });
 

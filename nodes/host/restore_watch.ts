@@ -9,9 +9,9 @@ import type { Replica } from "../../lib/dynamo/replica.ts";
 import { type Boot, ROLLED_BACK, SETTLED } from "../../lib/dynamo/types/boot.ts";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import {
-  accountOf,
   apartMsMax,
   apartWarnings,
+  describeRestore,
   isChecked,
   isRecent,
   reportOf,
@@ -137,7 +137,7 @@ export class RestoreWatch {
     if (report !== undefined) {
       const isNew = timeline !== timelineOf(boot.membership?.state);
       const level = isNew && !isChecked(report) ? "warn" : "info";
-      log?.[level](accountOf(report).join(" "), { event: "restored" });
+      log?.[level](describeRestore(report).join(" "), { event: "restored" });
     }
     for (const { code, text } of this.warnings.filter(({ code }) => !loggedCodes.has(code))) {
       loggedCodes.add(code);

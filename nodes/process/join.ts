@@ -10,7 +10,7 @@ import {
   NodeError,
   whilePlansAreOutdated,
 } from "../../lib/client/node_requests.ts";
-import { isPassingStatus } from "../../lib/client/results.ts";
+import { isTransientStatus } from "../../lib/client/results.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
 import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
@@ -191,7 +191,7 @@ function temporaryCause(error: NodeError): string | null {
   if (/No route to host|is unreachable|E(HOST|NET)UNREACH/.test(message)) {
     return "has no route to this node yet";
   }
-  return isPassingStatus(status) && code !== "removed" ? "is not ready" : null;
+  return isTransientStatus(status) && code !== "removed" ? "is not ready" : null;
 }
 
 /**

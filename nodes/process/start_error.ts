@@ -7,7 +7,7 @@ export class StartError extends Error {
   override name = "StartError";
 
   /** `isTemporary` is true if the same command line may work later, as when a port is taken. */
-  constructor(message: string, readonly mayPass: boolean = false) {
+  constructor(message: string, readonly isTemporary: boolean = false) {
     super(message);
   }
 }

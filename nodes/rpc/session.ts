@@ -3,7 +3,7 @@
  * `rpc/stream.ts` is the other end. A session in an unclear state is dropped completely.
  */
 import { Buffer } from "node:buffer";
-import { isPassingStatus } from "../../lib/client/results.ts";
+import { isTransientStatus } from "../../lib/client/results.ts";
 import { PROBLEM_TYPE_PREFIX } from "../../lib/node_api/problem_kinds.ts";
 import { type Message, MessageReader, piecesOf } from "./attachments.ts";
 import type { HeaderMap } from "./http2/hpack.ts";
@@ -182,7 +182,7 @@ function refusalIn(body: Buffer): { message: string; isDefinite: boolean } {
 /** True if a session's failure is permanent. `status` is 0 if no response arrived. */
 function isLasting(status: number, error: unknown): boolean {
   if (status === 0) return isWrongServer(error);
-  return status !== HTTP_OK && !isPassingStatus(status);
+  return status !== HTTP_OK && !isTransientStatus(status);
 }
 
 /**

@@ -3,7 +3,7 @@
  * contexts and problem documents stay as the node sent them. `X-Dynamo-Node` names the node.
  */
 import type { NodeView } from "../../contract/api.ts";
-import { type Answer, attemptHttp } from "../../lib/client/http.ts";
+import { attemptHttp, type HttpAttempt } from "../../lib/client/http.ts";
 import type { Refusal } from "../../lib/client/results.ts";
 import { stateWord } from "../../contract/cluster/state_word.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
@@ -90,7 +90,7 @@ async function send(
   live: LiveCluster,
   node: NodeAddress,
   { method, path, search, headers, body }: NodeRequest,
-): Promise<Answer> {
+): Promise<HttpAttempt> {
   const wantedMs = Number(search.get("timeoutMs") ?? NaN);
   const timeoutMs = Number.isInteger(wantedMs) && wantedMs > 0
     ? wantedMs

@@ -43,7 +43,7 @@ export class ClusterRecorder {
     const running = nodes.filter(({ state }) => state === "running");
     const [rates, divergentKeys] = await Promise.all([
       this.#rates.poll(running),
-      this.#divergence.look(running.map(({ url }) => url)),
+      this.#divergence.poll(running.map(({ url }) => url)),
     ]);
     const hints = running.reduce((sum, { status }) => sum + hintsHeld(status?.hints ?? {}), 0);
     const sample = { at: Date.now(), ...rates, nodes: running.length, hints, divergentKeys };

@@ -3,7 +3,7 @@
  * and a write as a form.
  */
 import type { Problem, ReadEnvelope, WriteEnvelope } from "../../contract/api.ts";
-import type { Answer } from "../../contract/ask_api.ts";
+import type { ApiResult } from "../../contract/ask_api.ts";
 import {
   getResult,
   type KeyRequestResult,
@@ -64,7 +64,7 @@ export async function writeForPage(
 async function askForPage<T>(
   live: Registered["live"],
   request: NodeRequest,
-): Promise<Answer<T>> {
+): Promise<ApiResult<T>> {
   try {
     const response = await askNode(live, request);
     const json: unknown = await response.json();

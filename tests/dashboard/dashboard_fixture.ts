@@ -1,6 +1,6 @@
 /** A dashboard without sockets or processes, whose routes tests call directly. */
 import { manifest } from "../../routes/manifest.ts";
-import { gather } from "../../server/assets.ts";
+import { collectAssets } from "../../server/assets.ts";
 import type { LoadSender } from "../../server/clusters/load_runs.ts";
 import { ClusterRegistry } from "../../server/clusters/registry.ts";
 import { createDashboard } from "../../server/dashboard.ts";
@@ -64,7 +64,7 @@ export function dashboardFixture(
   let laboratory: Promise<Laboratory> | undefined;
   const scripts = ["islands/cluster.js", "islands/clusters.js", "browser/hydrate.js"];
   const bundles = new Map(scripts.map((path) => [path, new Uint8Array([1])]));
-  const assets = Promise.resolve(gather(bundles, null));
+  const assets = Promise.resolve(collectAssets(bundles, null));
   const dashboard = createDashboard({
     manifest,
     registry,

@@ -3,9 +3,9 @@ import {
   type Figure,
   FIGURE_NAMES,
   FIGURES,
-  ONLY_OF,
+  OPERATION_OF_FIGURE,
 } from "../../lib/experiments/figures/figures.ts";
-import { OF_SUCCESSES } from "../../lib/experiments/questions/plots.ts";
+import { SUCCESS_ONLY_FIGURES } from "../../lib/experiments/questions/plots.ts";
 import { markdownTable } from "./markdown_table.ts";
 
 const COLUMNS = ["figure", "title and meaning", "measured for", "can be plotted against time"];
@@ -39,8 +39,8 @@ function descriptionOf(figure: Figure): string {
 }
 
 function scopeOf(figure: Figure): string {
-  if (FIGURES[figure].isOfCluster) return "the whole cluster";
-  const kind = ONLY_OF[figure];
+  if (FIGURES[figure].isClusterWide) return "the whole cluster";
+  const kind = OPERATION_OF_FIGURE[figure];
   const operations = kind === undefined ? "operations of each kind" : `${kind}s`;
-  return OF_SUCCESSES.includes(figure) ? `successful ${operations}` : operations;
+  return SUCCESS_ONLY_FIGURES.includes(figure) ? `successful ${operations}` : operations;
 }

@@ -49,7 +49,7 @@ export class RangeChoice {
     // lost only if all its owners' disks may be.
     const disksForDoubt = isOutdated ? Infinity : W_MIN;
     const mayBeChosen = (range: RangeView): boolean =>
-      situation.unsureOf(range).length >= Math.min(disksForDoubt, range.primaries.length);
+      situation.unreliableOwnersOf(range).length >= Math.min(disksForDoubt, range.primaries.length);
     this.counts.undecidedRanges =
       view.ranges.filter((range) => !this.chosen.has(range.start) && mayBeChosen(range)).length;
   }

@@ -2,7 +2,7 @@
 import { batch, computed, type ReadonlySignal, signal } from "@preact/signals";
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
 import type { ActiveFault, FaultKind, FaultOrder, Problem } from "../../../contract/api.ts";
-import type { Answer } from "../../../contract/ask_api.ts";
+import type { ApiResult } from "../../../contract/ask_api.ts";
 import { isSplit, ownSide } from "../../../contract/cluster/splits.ts";
 import type { ClusterApi } from "../cluster_api.ts";
 
@@ -114,7 +114,7 @@ export class FaultsModel {
     return this.#call(() => this.api.endFaults(id));
   }
 
-  async #call(request: () => Promise<Answer<unknown>>): Promise<void> {
+  async #call(request: () => Promise<ApiResult<unknown>>): Promise<void> {
     if (this.isBusy.value) return;
     this.isBusy.value = true;
     const answer = await request();

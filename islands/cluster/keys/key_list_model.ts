@@ -4,7 +4,7 @@
  */
 import { signal } from "@preact/signals";
 import type { Problem } from "../../../contract/api.ts";
-import type { Answer } from "../../../contract/ask_api.ts";
+import type { ApiResult } from "../../../contract/ask_api.ts";
 import type { Shape } from "../../../lib/node_api/routes.ts";
 import { plural } from "../../../lib/text/format.ts";
 import type { PageQuery } from "../cluster_api.ts";
@@ -32,7 +32,9 @@ export class KeyListModel {
   /** The number of the current listing, by which a late answer to an earlier listing is ignored. */
   #listing = 0;
 
-  constructor(private readonly askPage: (query: PageQuery) => Promise<Answer<Shape<"Listing">>>) {}
+  constructor(
+    private readonly askPage: (query: PageQuery) => Promise<ApiResult<Shape<"Listing">>>,
+  ) {}
 
   get hasMore(): boolean {
     const shown = this.shown.value;

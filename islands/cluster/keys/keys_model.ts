@@ -12,7 +12,7 @@ import type {
   SeenVersions,
   WriteEnvelope,
 } from "../../../contract/api.ts";
-import type { Answer } from "../../../contract/ask_api.ts";
+import type { ApiResult } from "../../../contract/ask_api.ts";
 import type { ClusterApi, ReadOptions } from "../cluster_api.ts";
 import { KeyHistory, seenWith } from "./key_history.ts";
 import { KeyListModel } from "./key_list_model.ts";
@@ -236,7 +236,7 @@ export class KeysModel {
 /**
  * Converts the API's answer to a get into a result. An absent key is a valid result, not a problem.
  */
-export function getResult(key: string, answer: Answer<ReadEnvelope>): KeyRequestResult {
+export function getResult(key: string, answer: ApiResult<ReadEnvelope>): KeyRequestResult {
   if (answer.ok) {
     const { context, coordinator = null, replicas = [] } = answer.value;
     const siblings = siblingCards(answer.value.siblings);
@@ -254,7 +254,7 @@ export function getResult(key: string, answer: Answer<ReadEnvelope>): KeyRequest
 
 export function writeResult(
   method: "put" | "delete",
-  answer: Answer<WriteEnvelope>,
+  answer: ApiResult<WriteEnvelope>,
 ): KeyRequestResult {
   return answer.ok
     ? { kind: "written", method, written: answer.value }

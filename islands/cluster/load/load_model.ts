@@ -4,7 +4,7 @@
  */
 import { batch, computed, type ReadonlySignal, signal } from "@preact/signals";
 import type { LoadRunView, Problem } from "../../../contract/api.ts";
-import type { Answer } from "../../../contract/ask_api.ts";
+import type { ApiResult } from "../../../contract/ask_api.ts";
 import type { ClusterApi } from "../cluster_api.ts";
 import { LOAD_DEFAULTS, loadBody, type LoadFields } from "../../../contract/forms/load_fields.ts";
 import { withRun } from "../../../contract/cluster/load_runs.ts";
@@ -167,7 +167,7 @@ export class LoadModel {
     this.runs.value = this.runs.value.filter(({ run }) => !runs.includes(run));
   }
 
-  #applyResult<T>(answer: Answer<T>, use: ((value: T) => void) | undefined): void {
+  #applyResult<T>(answer: ApiResult<T>, use: ((value: T) => void) | undefined): void {
     batch(() => {
       this.problem.value = answer.ok ? null : answer.problem;
       if (answer.ok) use?.(answer.value);

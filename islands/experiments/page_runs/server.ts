@@ -16,7 +16,7 @@ import {
 import type { RunPlan } from "../../../lib/experiments/run_plan.ts";
 import { PointFailure } from "../../../lib/experiments/runner.ts";
 import { runOnWorkers } from "../../../lib/experiments/workers.ts";
-import type { Answer } from "../../../contract/ask_api.ts";
+import type { ApiResult } from "../../../contract/ask_api.ts";
 import { reportView } from "../../../contract/report_views.ts";
 import type { ReportView, RunOutlook, RunShare } from "../../../contract/run_api.ts";
 import { fieldErrorsOf, planOf } from "../../../contract/run_request.ts";
@@ -60,7 +60,7 @@ export class RunServer {
 
   constructor(private readonly newWorker: (script: string) => Worker) {}
 
-  outlook(request: RunRequest): Answer<RunOutlook> {
+  outlook(request: RunRequest): ApiResult<RunOutlook> {
     return outlookOf(request);
   }
 
@@ -75,7 +75,7 @@ export class RunServer {
   async run(
     request: RunRequest,
     { points: script, version }: RunSetting,
-    onOutlook: (answer: Answer<RunOutlook>) => void,
+    onOutlook: (answer: ApiResult<RunOutlook>) => void,
     onRun: (run: PageRun) => void,
     onReport: (report: ReportView) => void,
   ): Promise<void> {
@@ -151,7 +151,7 @@ function planFor({ experiment, engine, seed = "1", set = {} }: RunRequest): RunP
   return planOf({ experiment, engine, seed, set });
 }
 
-function outlookOf(request: RunRequest): Answer<RunOutlook> {
+function outlookOf(request: RunRequest): ApiResult<RunOutlook> {
   try {
     const plan = planFor(request);
     const prepared = preparePlan(plan);

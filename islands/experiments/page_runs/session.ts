@@ -3,7 +3,7 @@
  * as the dashboard's API, so that the same forms work with both.
  */
 import { signal } from "@preact/signals";
-import type { Answer } from "../../../contract/ask_api.ts";
+import type { ApiResult } from "../../../contract/ask_api.ts";
 import type { ReportView, RunOutlook } from "../../../contract/run_api.ts";
 import { type Calls, connect, type Connection } from "../../../lib/worker_calls.ts";
 import type { RunRequest, RunStarter } from "../runs_api.ts";
@@ -17,14 +17,14 @@ export class PageRuns implements RunStarter {
   /** The worker is started only on the first call, because its script is large. */
   constructor(private readonly newWorker: () => Worker, private readonly setting: RunSetting) {}
 
-  outlook(request: RunRequest): Promise<Answer<RunOutlook>> {
+  outlook(request: RunRequest): Promise<ApiResult<RunOutlook>> {
     return this.#ask((calls) => calls.outlook(request)).catch(failureAnswer);
   }
 
   /** Starts a run. Resolves as soon as the run has begun or has been refused. */
-  start(request: RunRequest): Promise<Answer<null>> {
-    const { promise, resolve } = Promise.withResolvers<Answer<null>>();
-    const onOutlook = (answer: Answer<RunOutlook>): void => {
+  start(request: RunRequest): Promise<ApiResult<null>> {
+    const { promise, resolve } = Promise.withResolvers<ApiResult<null>>();
+    const onOutlook = (answer: ApiResult<RunOutlook>): void => {
       if (answer.ok) this.report.value = null;
       resolve(answer.ok ? { ...answer, value: null } : answer);
     };
@@ -70,7 +70,7 @@ export class PageRuns implements RunStarter {
   }
 }
 
-function failureAnswer({ message: detail }: Error): Answer<never> {
+function failureAnswer({ message: detail }: Error): ApiResult<never> {
   const title = "The script that runs experiments has failed";
   return { ok: false, node: null, problem: { type: "about:blank", title, status: 0, detail } };
 }

@@ -28,7 +28,7 @@ const LATER_MS = 60_000;
  * after the load.
  */
 export function withoutExpectedWarnings(result: Result, parsed: ParsedQuestion): Result {
-  if (parsed.plots(...FIGURE_NAMES.filter((name) => FIGURES[name].isOfCluster))) return result;
+  if (parsed.plots(...FIGURE_NAMES.filter((name) => FIGURES[name].isClusterWide))) return result;
   const expected = parsed.first.faults.flatMap(({ kind }, i) => {
     const isWhole = parsed.scenarios
       .every(({ faults, durationMs }) =>

@@ -61,7 +61,7 @@ export class RepairWait {
    * Returns the reason to stop waiting, or null if the wait should go on. `atMs` is the time since
    * the load ended. `isUnderWay` returns true while ranges or copies are still being moved.
    */
-  whyOver(
+  reasonToStop(
     atMs: number,
     hasHints: boolean,
     countDiffering: () => number,

@@ -54,7 +54,7 @@ export async function outcomeOf(
   throwIfRunCrashed(run);
   const recovery = watcher?.end() ?? NOT_TIMED.unasked;
   const checks = extent === "load" ? [] : checkLosses(run, context.signal);
-  const holdsFelt = run.simulation.faults.holds.felt;
+  const holdsFelt = run.simulation.faults.holds.effective;
   const healedAtUs = driver.healedAt;
   return { scenario, history, checks, healedAtUs, work, convergence, recovery, holdsFelt };
 }
@@ -120,7 +120,7 @@ function timeRepair(run: Run, watcher: SimulatedRecovery): Timing {
         differing = compareAll();
         if (differing.length === 0) return { ms: sinceUs() / US_PER_MS };
       }
-      const why = wait.whyOver(
+      const why = wait.reasonToStop(
         sinceUs() / US_PER_MS,
         areHintsLeft,
         () => compareAll().length,

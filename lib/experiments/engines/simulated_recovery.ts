@@ -40,7 +40,7 @@ export class SimulatedRecovery {
     if (sinceUs === this.due.sinceUs && nextAt <= this.due.atUs) return;
     this.due = { sinceUs, atUs: nextAt + PRECISION * (nextAt - sinceUs) };
     const obstacle = this.obstacle();
-    timer.saw(now, obstacle, () => isCopying(simulation, obstacle));
+    timer.recordPoll(now, obstacle, () => isCopying(simulation, obstacle));
   }
 
   /**
@@ -67,7 +67,7 @@ export class SimulatedRecovery {
     const { timer, run: { simulation } } = this;
     if (timer.hasChanges) {
       if (isChanging(simulation)) return "change";
-      if (!timer.hasWantedMembers(simulation.ring)) return "refusal";
+      if (!timer.hasExpectedMembers(simulation.ring)) return "refusal";
     }
     if (hasHints(simulation)) return "hints";
     for (const key of timer.keys()) {

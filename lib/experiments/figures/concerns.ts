@@ -18,5 +18,5 @@ export type Concern = "requests" | "recoverMs" | "convergeMs" | "lost of puts";
 export function concernsOfFigure(figure: Figure, isOfAllOperations: boolean): Concern[] {
   if (figure === "recoverMs" || figure === "convergeMs") return [figure];
   if (figure === "lost") return isOfAllOperations ? [] : ["lost of puts"];
-  return FIGURES[figure].isOfCluster ? [] : ["requests"];
+  return FIGURES[figure].isClusterWide ? [] : ["requests"];
 }

@@ -54,7 +54,7 @@ interface Definition {
   /**
    * True if the figure describes the whole cluster, and so is the same for gets, puts and deletes.
    */
-  readonly isOfCluster?: true;
+  readonly isClusterWide?: true;
 }
 
 function percentile(percent: number, title: string, label: string): Definition {
@@ -73,7 +73,7 @@ function percentile(percent: number, title: string, label: string): Definition {
  * puts and deletes needs its own `of` function instead.
  */
 function meanOfRuns(count: keyof Sample["counts"]): Pick<Definition, "of"> & Partial<Definition> {
-  return { of: ({ counts }) => counts[count] / counts.runs, isOfCluster: true };
+  return { of: ({ counts }) => counts[count] / counts.runs, isClusterWide: true };
 }
 
 /**
@@ -281,7 +281,7 @@ export function isFigure(name: string): name is Figure {
 }
 
 /** Maps each figure that exists for only one kind of operation to that kind. */
-export const ONLY_OF: Partial<Record<Figure, string>> = {
+export const OPERATION_OF_FIGURE: Partial<Record<Figure, string>> = {
   stale: "get",
   siblings: "get",
   lost: "put",

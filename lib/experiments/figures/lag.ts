@@ -48,7 +48,10 @@ function distorts(
  * Returns a description of the worst lag that distorts results of the kind `what`, or null if no
  * lag does.
  */
-export function whySpoiled(lags: readonly object[] | undefined, what: LagEffect): string | null {
+export function describeDistortingLag(
+  lags: readonly object[] | undefined,
+  what: LagEffect,
+): string | null {
   const distorting = (lags as readonly Lag[] ?? []).filter((lag) => distorts(lag, what));
   const [worst] = distorting.sort((a, b) => b.lagP99Ms - a.lagP99Ms);
   if (worst === undefined) return null;
@@ -59,7 +62,7 @@ export function whySpoiled(lags: readonly object[] | undefined, what: LagEffect)
 
 export function lagWarnings(lags: readonly object[] = []): string[] {
   const what = (["times", "tails", "timeouts"] as const).find((each) =>
-    whySpoiled(lags, each) !== null
+    describeDistortingLag(lags, each) !== null
   );
   if (what === undefined) return [];
   const count = lags.filter((lag) => distorts(lag as Lag, what)).length;
@@ -69,7 +72,7 @@ export function lagWarnings(lags: readonly object[] = []): string[] {
     tails: "had stalls, which lengthen the highest percentiles",
     timeouts: "had stalls, which can make nodes give up on each other",
   }[what];
-  const reason = whySpoiled(lags, what);
+  const reason = describeDistortingLag(lags, what);
   return [
     `${runs} ${effect}: ${reason}. Lower the load, lengthen the delays, or stop other programs.`,
   ];

@@ -96,8 +96,8 @@ class Pool {
   }
 
   private hasTooFewRuns(figure: Figure): boolean {
-    const { isOfCluster, dependsOnRounds } = FIGURES[figure];
-    if (isOfCluster && isRareAmongRuns(this.valuesPerRun(figure))) return true;
+    const { isClusterWide, dependsOnRounds } = FIGURES[figure];
+    if (isClusterWide && isRareAmongRuns(this.valuesPerRun(figure))) return true;
     if (!dependsOnRounds) return false;
     const { measured, high } = this.estimate(figure);
     return mayHaveMissedSlowRepairs(this.sample.evidence, this.runs.length, high - measured);

@@ -127,7 +127,7 @@ export class RecoveryTimer {
     return true;
   }
 
-  hasWantedMembers({ state: { members } }: Ring): boolean {
+  hasExpectedMembers({ state: { members } }: Ring): boolean {
     const ids = new Set(members.map(({ id }) => id));
     return [...this.expectedMembership].every(([id, isMember]) => ids.has(id) === isMember);
   }
@@ -155,7 +155,7 @@ export class RecoveryTimer {
    * nothing works on the obstacle. `isCopying` returns true while copies are on their way to a
    * disk.
    */
-  saw(atUs: number, obstacle: Obstacle | null, isCopying: () => boolean): void {
+  recordPoll(atUs: number, obstacle: Obstacle | null, isCopying: () => boolean): void {
     const { config, convergeWithinMs } = this.scenario;
     const ms = Math.max(0, atUs - this.sinceUs) / US_PER_MS;
     if (obstacle === null) {

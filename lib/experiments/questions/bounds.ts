@@ -8,7 +8,7 @@ import {
   type Series,
 } from "../experiment.ts";
 import { type Figure, FIGURE_NAMES } from "../figures/figures.ts";
-import { type LagEffect, whySpoiled } from "../figures/lag.ts";
+import { describeDistortingLag, type LagEffect } from "../figures/lag.ts";
 import { saysRepairNeverEnded } from "../figures/timing.ts";
 import { gapsIn, hasTooFew, TOO_FEW_NOTE, WHY_EMPTY } from "../report/estimates.ts";
 import { columnNamed, OPERATION, type Point, type Value, type Varied } from "./varied.ts";
@@ -106,7 +106,8 @@ export function checkOf(
     };
   }
   const lags = series.lag?.filter(({ point }) => isAbout({ ...where, ...points[point as number] }));
-  const hasLagged = about.length > 0 && lagEffectsOn(bound).some((what) => whySpoiled(lags, what));
+  const hasLagged = about.length > 0 &&
+    lagEffectsOn(bound).some((what) => describeDistortingLag(lags, what));
   return hasLagged ? notCheckedForLag(check) : check;
 }
 

@@ -4,7 +4,13 @@
  */
 import { Fields } from "../../config/fields.ts";
 import type { PlotSpec, Row } from "../experiment.ts";
-import { type Figure, FIGURE_NAMES, FIGURES, isFigure, ONLY_OF } from "../figures/figures.ts";
+import {
+  type Figure,
+  FIGURE_NAMES,
+  FIGURES,
+  isFigure,
+  OPERATION_OF_FIGURE,
+} from "../figures/figures.ts";
 import { ALL_KINDS, type Kind } from "../figures/measured_run.ts";
 import { columnNamed, combinations, labelOf, OPERATION, placeOf, type Varied } from "./varied.ts";
 
@@ -18,7 +24,7 @@ const LOG_SPAN = 30;
  * The figures that are computed from successful operations only. Failures can make them look
  * better: when the slow requests fail, the mean latency falls.
  */
-export const OF_SUCCESSES: readonly Figure[] = [
+export const SUCCESS_ONLY_FIGURES: readonly Figure[] = [
   "mean",
   "sd",
   "p50",
@@ -74,7 +80,7 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     read(field, columns.filter((each) => each !== x))
   );
   const isByKind = [plot.has("x") && x, ...named].includes(OPERATION);
-  const isForAll = isFigure(y) && FIGURES[y].isOfCluster && !isByKind;
+  const isForAll = isFigure(y) && FIGURES[y].isClusterWide && !isByKind;
   const only = plot.has(OPERATION) || isForAll
     ? plot.oneOf(OPERATION, ALL_KINDS, "all")
     : undefined;
@@ -152,7 +158,7 @@ function qualifiersOf(
   varied: readonly Varied[],
 ): Pick<PlotSpec, "points" | "applies" | "placeOf" | "served"> {
   const figures = [x, y].filter(isFigure);
-  const kinds = figures.flatMap((name) => ONLY_OF[name] ?? []);
+  const kinds = figures.flatMap((name) => OPERATION_OF_FIGURE[name] ?? []);
   const applies = ({ operation }: Row): boolean =>
     operation === "all" || kinds.every((kind) => kind === operation);
   const served: PlotSpec["served"] = (rows, series) => {
@@ -161,7 +167,7 @@ function qualifiersOf(
     return rows.filter((row) => applies(row) && (only === undefined || row.operation === only));
   };
   const coversOnlySuccesses = table === "distribution" ||
-    figures.some((name) => OF_SUCCESSES.includes(name));
+    figures.some((name) => SUCCESS_ONLY_FIGURES.includes(name));
   return {
     points: combinations(varied),
     applies,

@@ -6,11 +6,11 @@ import { formatCount } from "../../text/format.ts";
 import { rounded, type Row, type Series, type SummaryPart } from "../experiment.ts";
 import { concernsOfFigure } from "../figures/concerns.ts";
 import { exposureSentence } from "../figures/exposure.ts";
-import { type Figure, FIGURES, isFigure, ONLY_OF } from "../figures/figures.ts";
+import { type Figure, FIGURES, isFigure, OPERATION_OF_FIGURE } from "../figures/figures.ts";
 import { columnHead } from "../report/column_heads.ts";
 import { hasTooFew, legendOf, readable } from "../report/estimates.ts";
 import type { Definition } from "./definition.ts";
-import { OF_SUCCESSES, type OwnPlot } from "./plots.ts";
+import { type OwnPlot, SUCCESS_ONLY_FIGURES } from "./plots.ts";
 import { labelOf, OPERATION, placeOf } from "./varied.ts";
 import { KINDS } from "../figures/measured_run.ts";
 
@@ -33,8 +33,8 @@ export function plottedFigures(plots: readonly OwnPlot[]): Figure[] {
 export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measured): Row[] {
   // Every row repeats the cluster-wide figures, so their plots add no rows if another plot already
   // selects some.
-  const ofKinds = plots.filter(({ y }) => !(isFigure(y) && FIGURES[y].isOfCluster));
-  const kinds = plottedFigures(plots).flatMap((name) => ONLY_OF[name] ?? KINDS);
+  const ofKinds = plots.filter(({ y }) => !(isFigure(y) && FIGURES[y].isClusterWide));
+  const kinds = plottedFigures(plots).flatMap((name) => OPERATION_OF_FIGURE[name] ?? KINDS);
   return [...rows.filter(({ operation }) => kinds.includes(`${operation}`)), ...series.all ?? []]
     .filter(({ operation }) =>
       (ofKinds.length > 0 ? ofKinds : plots).some(({ only }) =>
@@ -44,7 +44,7 @@ export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measure
 }
 
 const hidesFailures = (name: Figure): boolean =>
-  OF_SUCCESSES.includes(name) || name === "throughput";
+  SUCCESS_ONLY_FIGURES.includes(name) || name === "throughput";
 
 /**
  * Returns the row with the lowest share served, if any request failed and the plotted figures hide

@@ -5,7 +5,7 @@
 import { shorten } from "../../text/format.ts";
 import type { PlotSpec, Row } from "../experiment.ts";
 import { isFigure } from "../figures/figures.ts";
-import { lagWarnings, whySpoiled } from "../figures/lag.ts";
+import { describeDistortingLag, lagWarnings } from "../figures/lag.ts";
 import { TOO_FEW_NOTE } from "./estimates.ts";
 import { type Drawn, hasValues, isDrawable, isUnsure, placeIn, pointRows } from "./plot_data.ts";
 import { byServed, failedMarks, failedRows, percent } from "./plot_failures.ts";
@@ -108,7 +108,7 @@ function isAboutOtherFigure(warning: string, { x, y }: PlotSpec): boolean {
  */
 function worstLags(lags: readonly Row[]): Row[] {
   return (["times", "tails", "timeouts"] as const)
-    .map((what) => lags.filter((lag) => whySpoiled([lag], what) !== null))
+    .map((what) => lags.filter((lag) => describeDistortingLag([lag], what) !== null))
     .find((rows) => rows.length > 0) ?? [];
 }
 

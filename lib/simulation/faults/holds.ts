@@ -15,7 +15,7 @@ export class Holds {
   /** The message or disk access that each hold is keeping back, by fault number. */
   readonly taken = new Map<number, Task>();
   /** The holds that have caught something, including holds that have ended. */
-  readonly felt: HoldFault[] = [];
+  readonly effective: HoldFault[] = [];
 
   clone(): Holds {
     return copyFields<Holds>(this, new Holds());
@@ -44,7 +44,7 @@ export class Holds {
       if (!isKind || peer !== arrived.peer || key !== arrived.key) continue;
       this.open.delete(faultNumber);
       this.taken.set(faultNumber, task);
-      this.felt.push(fault);
+      this.effective.push(fault);
       return faultNumber;
     }
     return null;

@@ -3,7 +3,7 @@ import type { Range } from "../../dynamo/ring/ring.ts";
 import type { PeerReply, PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import type { CopyFrame } from "./frame.ts";
 import type { RecordedMessage } from "./recorder.ts";
-import type { Things } from "./things.ts";
+import type { ValueNames } from "./value_names.ts";
 import type { Timeline } from "./timeline.ts";
 
 /**
@@ -50,7 +50,7 @@ export interface Comparison {
 const COMPARISONS_MAX = 5_000;
 
 export function comparisonsOf(timeline: Timeline): Comparison[] {
-  const { recorder, things } = timeline;
+  const { recorder, valueNames } = timeline;
   const comparisons: Comparison[] = [];
   const ends = Map.groupBy(recorder.observations("anti-entropy"), ({ node }) => node);
   // Read repairs must be filtered out by their time, because they send the same message as a
@@ -82,7 +82,7 @@ export function comparisonsOf(timeline: Timeline): Comparison[] {
     if (request === null || comparison?.pair[1] !== pair[1] || at > until) continue;
     if (readRepairs.has(`${from} ${at}`)) continue;
     const reply = isReply ? content as PeerReply : null;
-    if (!add(comparison, message, request, reply, things)) continue;
+    if (!add(comparison, message, request, reply, valueNames)) continue;
     comparison.endedAt = Math.max(comparison.endedAt, message.endedAt);
     comparison.hasFailed ||= message.lost !== null || reply?.status === "error";
   }
@@ -98,7 +98,7 @@ function add(
   { to, sentAt, endedAt, lost }: RecordedMessage,
   request: PeerRequest,
   reply: PeerReply | null,
-  things: Things,
+  valueNames: ValueNames,
 ): boolean {
   const ask = (level: number | null, differing: readonly number[]): void => {
     descents.push({ level, differing, answeredAt: Infinity, hashCount: 0 });
@@ -124,8 +124,8 @@ function add(
       if (request.purpose !== "repair" || descents.at(-1)?.level !== null) return false;
       const content = reply ?? request;
       if (!("siblings" in content)) return true;
-      const values = content.siblings.map(({ value }) => things.nameOf(value));
-      const writes = content.siblings.map(({ value }) => things.writerOf(value));
+      const values = content.siblings.map(({ value }) => valueNames.nameOf(value));
+      const writes = content.siblings.map(({ value }) => valueNames.writerOf(value));
       crossings.push({ key: request.key, to, sentAt, endedAt, lost, values, writes });
       return true;
     }

@@ -17,7 +17,7 @@ import {
   STORED_MAX,
 } from "./frame.ts";
 import { keyPathOf } from "./key_path.ts";
-import type { Things } from "./things.ts";
+import type { ValueNames } from "./value_names.ts";
 
 /** The part of a frame that is read from the disks. `stored` has an entry for each node. */
 interface Contents extends Pick<Frame, "keys" | "path" | "keyCount" | "divergentCount"> {
@@ -31,13 +31,18 @@ interface Contents extends Pick<Frame, "keys" | "path" | "keyCount" | "divergent
 const latestContents = new WeakMap<Run, { readonly stamp: string; readonly contents: Contents }>();
 
 /** Returns the frame for the time `at`. The run must have executed all events up to that time. */
-export function frameOf(run: Run, at: number, things: Things, chosen: string | null): Frame {
+export function frameOf(
+  run: Run,
+  at: number,
+  valueNames: ValueNames,
+  chosen: string | null,
+): Frame {
   const { simulation, driver } = run;
   const { ring, machines } = simulation;
   const revisions = machines.map(({ disk }) => disk.revision);
   const stamp = JSON.stringify([chosen, ring.version, driver.keys.size, revisions]);
   const latest = latestContents.get(run);
-  const contents = latest?.stamp === stamp ? latest.contents : contentsOf(run, things, chosen);
+  const contents = latest?.stamp === stamp ? latest.contents : contentsOf(run, valueNames, chosen);
   latestContents.set(run, { stamp, contents });
 
   const { stored, ...ofKeys } = contents;
@@ -53,7 +58,7 @@ export function frameOf(run: Run, at: number, things: Things, chosen: string | n
   };
 }
 
-function contentsOf(run: Run, things: Things, chosen: string | null): Contents {
+function contentsOf(run: Run, valueNames: ValueNames, chosen: string | null): Contents {
   const { simulation, driver, scenario: { stored } } = run;
   const { ring, machines } = simulation;
   const judged = (key: string) => ({ key, isEqual: areEqual(holdingsOf(simulation, key)) });
@@ -65,7 +70,7 @@ function contentsOf(run: Run, things: Things, chosen: string | null): Contents {
   return {
     keys: shown.map(({ key, isEqual }) => {
       const owners = ring.primariesOfKey(key);
-      return { key, isEqual, owners, copies: copiesOf(machines, key, owners, things) };
+      return { key, isEqual, owners, copies: copiesOf(machines, key, owners, valueNames) };
     }),
     path: chosen === null ? null : keyPathOf(simulation, chosen, driver.keys),
     keyCount: keys.length,
@@ -117,14 +122,14 @@ function copiesOf(
   machines: readonly Machine[],
   key: string,
   owners: readonly string[],
-  things: Things,
+  valueNames: ValueNames,
 ): CopyFrame[] {
   const copies = machines.flatMap(({ id, disk }): CopyFrame[] => {
     const record = disk.peek(key);
     if (record === undefined) return [];
     const hintFor = record?.hintFor?.map(({ node }) => node) ?? [];
-    const values = record?.siblings.map(({ value }) => things.nameOf(value)) ?? [];
-    const writes = record?.siblings.map(({ value }) => things.writerOf(value)) ?? [];
+    const values = record?.siblings.map(({ value }) => valueNames.nameOf(value)) ?? [];
+    const writes = record?.siblings.map(({ value }) => valueNames.writerOf(value)) ?? [];
     return [{ node: id, siblings: record?.siblings ?? null, values, writes, hintFor }];
   });
   const rank = ({ node }: CopyFrame) =>

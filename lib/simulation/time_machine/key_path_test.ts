@@ -3,7 +3,7 @@ import { Run } from "../run.ts";
 import { parseScenario } from "../scenario/scenario.ts";
 import { holdersOf } from "./frame.ts";
 import { frameOf } from "./frame_maker.ts";
-import { Things } from "./things.ts";
+import { ValueNames } from "./value_names.ts";
 
 /**
  * Returns a scenario in which n1 misses puts, and anti-entropy repairs them. It has more keys than
@@ -18,7 +18,7 @@ const scenarioWith = (treeFanOut: number) =>
     faults: [{ kind: "crash", atMs: 1, node: "n1", downMs: 50 }],
   });
 const frameFor = (run: Run, key: string | null) =>
-  frameOf(run, run.simulation.now, new Things(run.driver.history), key);
+  frameOf(run, run.simulation.now, new ValueNames(run.driver.history), key);
 
 Deno.test("key path: a frame has the chosen key, and the hashes of the nodes' own trees", () => {
   for (const fanOut of [4, 16]) {

@@ -9,7 +9,7 @@ import type { Operation } from "../workload/history.ts";
 import { faultSentence } from "./fault_sentence.ts";
 import type { RecordedNote, Recorder } from "./recorder.ts";
 import { repairMarkOf } from "./repair_marks.ts";
-import type { Things } from "./things.ts";
+import type { ValueNames } from "./value_names.ts";
 import { lossesOf } from "./loss_marks.ts";
 
 export const MARK_KINDS = [
@@ -71,7 +71,7 @@ const REPAIR_MARKS_MAX = 1_000;
 export function marksOf(
   recorder: Recorder,
   evidence: Evidence,
-  things: Things,
+  valueNames: ValueNames,
   healedAt: number,
 ): Mark[] {
   const { history } = evidence;
@@ -79,7 +79,7 @@ export function marksOf(
   const marks = notes.flatMap(markOfNote);
   const add = (kind: MarkKind, operation: Operation, text: string, ids: readonly number[]) => {
     const { endedAt: at, coordinator: node, key } = operation;
-    const named = withValues(text, ids.map((id) => history.get(id)), things);
+    const named = withValues(text, ids.map((id) => history.get(id)), valueNames);
     marks.push({
       at,
       kind,
@@ -96,7 +96,7 @@ export function marksOf(
     if (operation.healing) continue;
     const { id, kind, outcome, returned, reason } = operation;
     if (kind === "get" && returned.length > 1) {
-      const values = things.inWords(returned.map((write) => history.get(write)));
+      const values = valueNames.inWords(returned.map((write) => history.get(write)));
       const text = `${labelOf(operation)} returned ${returned.length} siblings: ${values}`;
       add("siblings", operation, text, [id, ...returned]);
     } else if (outcome === "failed" || outcome === "indeterminate") {
@@ -107,7 +107,7 @@ export function marksOf(
     add(kind, { ...history.get(ids[0] as number), endedAt: at }, message, ids);
   }
   const byTime = (a: Mark, b: Mark) => a.at - b.at;
-  const held = hintedValues(steps, things);
+  const held = hintedValues(steps, valueNames);
   const repairs = notes.filter(({ at }) => at <= healedAt)
     .flatMap((note) => repairMarkOf(note, held)).slice(0, REPAIR_MARKS_MAX);
   return marks.filter(({ at }) => Number.isFinite(at)).toSorted(byTime).slice(0, MARKS_MAX)
@@ -115,12 +115,17 @@ export function marksOf(
 }
 
 /** Adds the written values to a checker's message, which names writes only by their numbers. */
-function withValues(message: string, operations: readonly Operation[], things: Things): string {
+function withValues(
+  message: string,
+  operations: readonly Operation[],
+  valueNames: ValueNames,
+): string {
   return operations.filter(({ kind }) => kind === "put").reduce(
     (text, put) =>
       text.includes(labelOf(put))
-        ? text.replace(labelOf(put), () => things.labelOf(put))
-        : text.replace(`write #${put.id},`, () => `${things.inWords([put])} of write #${put.id},`),
+        ? text.replace(labelOf(put), () => valueNames.labelOf(put))
+        : text.replace(`write #${put.id},`, () =>
+          `${valueNames.inWords([put])} of write #${put.id},`),
     message,
   );
 }
@@ -129,7 +134,7 @@ function withValues(message: string, operations: readonly Operation[], things: T
  * Returns a function that looks up, in words, the last value of a key that a node was asked to keep
  * as a hint.
  */
-function hintedValues(steps: Recorder["steps"], things: Things) {
+function hintedValues(steps: Recorder["steps"], valueNames: ValueNames) {
   const hinted = Map.groupBy(
     steps.flatMap(({ node, at, event }) =>
       event.kind === "peer" && event.request.method === "replica.put" &&
@@ -141,7 +146,7 @@ function hintedValues(steps: Recorder["steps"], things: Things) {
   );
   return (node: string, key: string, at: number): string | null => {
     const last = hinted.get(`${node} ${key}`)?.findLast((each) => each.at <= at);
-    return last === undefined ? null : things.inWords(last.request.siblings);
+    return last === undefined ? null : valueNames.inWords(last.request.siblings);
   };
 }
 

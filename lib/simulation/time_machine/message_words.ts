@@ -9,7 +9,7 @@ import type { PeerReply, PeerRequest } from "../../dynamo/types/peer_messages.ts
 import { plural } from "../../text/format.ts";
 import { describeContent, describeEvent } from "../report/describe.ts";
 import type { RecordedMessage, RecordedStep } from "./recorder.ts";
-import type { Things } from "./things.ts";
+import type { ValueNames } from "./value_names.ts";
 import type { Caveat } from "../../dynamo/types/records.ts";
 
 const CAVEATS: Readonly<Record<Caveat, string>> = {
@@ -32,27 +32,27 @@ const LISTED_MAX = 6;
  * Returns a few words that label the message in a drawing; empty for background messages such as
  * gossip.
  */
-export function messageLabel(message: RecordedMessage, things: Things): string {
-  return wordsOf(message.content, requestBehind(message), things)?.[0] ?? "";
+export function messageLabel(message: RecordedMessage, valueNames: ValueNames): string {
+  return wordsOf(message.content, requestBehind(message), valueNames)?.[0] ?? "";
 }
 
-export function messageSentence(message: RecordedMessage, things: Things): string {
-  return wordsOf(message.content, requestBehind(message), things)?.[1] ??
+export function messageSentence(message: RecordedMessage, valueNames: ValueNames): string {
+  return wordsOf(message.content, requestBehind(message), valueNames)?.[1] ??
     describeContent(message.content);
 }
 
 /** Describes the event that a node handled in this step. */
-export function stepSentence({ event, cause }: RecordedStep, things: Things): string {
+export function stepSentence({ event, cause }: RecordedStep, valueNames: ValueNames): string {
   const carrier = cause !== null && "sentBy" in cause ? cause : null;
   const sentenceFor = (content: unknown) =>
-    wordsOf(content, carrier === null ? null : requestBehind(carrier), things)?.[1];
-  return eventSentence(event, sentenceFor, things) ?? describeEvent(event);
+    wordsOf(content, carrier === null ? null : requestBehind(carrier), valueNames)?.[1];
+  return eventSentence(event, sentenceFor, valueNames) ?? describeEvent(event);
 }
 
 function eventSentence(
   event: Event,
   sentenceFor: (content: unknown) => string | undefined,
-  things: Things,
+  valueNames: ValueNames,
 ): string | undefined {
   const withLead = (lead: string, text: string | undefined) => text && `${lead}: ${text}`;
   switch (event.kind) {
@@ -63,7 +63,7 @@ function eventSentence(
     case "reply":
       return withLead("gets the answer", sentenceFor(event.reply));
     case "loaded":
-      return `loaded ${things.inWords(event.record?.siblings ?? [])} from its disk`;
+      return `loaded ${valueNames.inWords(event.record?.siblings ?? [])} from its disk`;
     default:
       return undefined;
   }
@@ -78,19 +78,19 @@ function isRequest(content: unknown): content is Request {
   return typeof content === "object" && content !== null && "method" in content;
 }
 
-function wordsOf(content: unknown, asked: Request | null, things: Things): Words | null {
-  if (isRequest(content)) return requestWords(content, things);
+function wordsOf(content: unknown, asked: Request | null, valueNames: ValueNames): Words | null {
+  if (isRequest(content)) return requestWords(content, valueNames);
   const isReply = typeof content === "object" && content !== null && "status" in content;
-  return isReply ? replyWords(content as Reply, asked, things) : null;
+  return isReply ? replyWords(content as Reply, asked, valueNames) : null;
 }
 
-function requestWords(request: Request, things: Things): Words | null {
+function requestWords(request: Request, valueNames: ValueNames): Words | null {
   switch (request.method) {
     case "get":
       return [`get ${request.key}`, `get ${request.key}`];
     case "put":
     case "delete": {
-      const value = request.method === "put" ? things.inWords([request]) : null;
+      const value = request.method === "put" ? valueNames.inWords([request]) : null;
       const context = request.context === null
         ? "without a context"
         : "with the context of what the client has seen";
@@ -103,7 +103,7 @@ function requestWords(request: Request, things: Things): Words | null {
     case "replica.list":
       return [`list ${request.prefix}*`, `send your ${keysWith(request.prefix)}, from one range`];
     case "forward": {
-      const [label = "forward", sentence = ""] = requestWords(request.request, things) ?? [];
+      const [label = "forward", sentence = ""] = requestWords(request.request, valueNames) ?? [];
       return [label, `coordinate this request: ${sentence}`];
     }
     case "replica.get":
@@ -112,7 +112,7 @@ function requestWords(request: Request, things: Things): Words | null {
         : [`read ${request.key}`, `send your record of ${request.key}`];
     case "replica.put": {
       const { key, hintFor, purpose } = request;
-      const value = things.inWords(request.siblings);
+      const value = valueNames.inWords(request.siblings);
       const store = `store ${value} as ${key}`;
       if (hintFor !== undefined) {
         return [`hint for ${hintFor}: ${value}`, `${store}, with a hint that it is for ${hintFor}`];
@@ -149,15 +149,15 @@ function requestWords(request: Request, things: Things): Words | null {
   }
 }
 
-function replyWords(reply: Reply, asked: Request | null, things: Things): Words | null {
+function replyWords(reply: Reply, asked: Request | null, valueNames: ValueNames): Words | null {
   const ofRange = asked !== null && "range" in asked ? ` of range ${asked.range}` : "";
   switch (reply.status) {
     case "read": {
-      const value = things.inWords(reply.siblings);
+      const value = valueNames.inWords(reply.siblings);
       return [value, `the read found ${value}`];
     }
     case "record": {
-      const value = things.inWords(reply.siblings);
+      const value = valueNames.inWords(reply.siblings);
       const ofKey = asked?.method === "replica.get" ? ` of ${asked.key}` : "";
       const caveat = reply.doubt === undefined ? "" : `, but ${CAVEATS[reply.doubt]}`;
       return [value, `my record${ofKey} holds ${value}${caveat}`];
@@ -176,7 +176,7 @@ function replyWords(reply: Reply, asked: Request | null, things: Things): Words 
     case "stored":
       return ["stored", "stored"];
     case "forwarded":
-      return replyWords(reply.reply, null, things);
+      return replyWords(reply.reply, null, valueNames);
     case "roots":
       return rootsWords(reply.differing, asked);
     case "tree": {

@@ -3,7 +3,7 @@ import { formatMs, formatSpan, listed } from "../../text/format.ts";
 import type { Operation } from "../workload/history.ts";
 import { firstHalfOf } from "./cause.ts";
 import { type AskedReplica, type RequestRecord, silenceOf } from "./request_records.ts";
-import { quotedValues } from "./things.ts";
+import { quotedValues } from "./value_names.ts";
 import type { Timeline } from "./timeline.ts";
 
 export interface Sentence {
@@ -23,10 +23,10 @@ export class RequestWords {
    * Returns a name for the operation, such as `Ann’s write of “milk”` or `put #1 of cart (“milk”)`.
    */
   label(operation: Operation): string {
-    const { things } = this.timeline;
+    const { valueNames } = this.timeline;
     const name = this.clients[operation.client];
     if (name === undefined || operation.kind === "delete" || operation.kind === "list") {
-      return things.labelOf(operation);
+      return valueNames.labelOf(operation);
     }
     return `${name}’s ${
       operation.kind === "get" ? "read" : `write of ${this.values([operation.id])}`
@@ -38,7 +38,7 @@ export class RequestWords {
   }
 
   values(writes: readonly number[]): string {
-    return quotedValues(writes.map((id) => this.timeline.things.writtenBy(id)));
+    return quotedValues(writes.map((id) => this.timeline.valueNames.writtenBy(id)));
   }
 
   /** Describes how the request ended, and what each replica that was asked did. */

@@ -18,7 +18,7 @@ import { frameOf } from "./frame_maker.ts";
 import { type Mark, marksOf } from "./marks.ts";
 import { type RecordedUntil, Recorder } from "./recorder.ts";
 import { RequestRecords } from "./request_records.ts";
-import { Things } from "./things.ts";
+import { ValueNames } from "./value_names.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
 import { withOccurrences } from "../../faults/recurrence.ts";
 
@@ -73,7 +73,7 @@ export class Timeline {
   private every: number;
   private sinceSnapshot = 0;
   private ended: { readonly result: RunResult; readonly marks: readonly Mark[] } | null = null;
-  private named: { readonly size: number; readonly things: Things } | null = null;
+  private named: { readonly size: number; readonly valueNames: ValueNames } | null = null;
   private records: RequestRecords | null = null;
   /**
    * A copy of the run at the instant that was viewed last. It is kept because the next instant is
@@ -122,8 +122,8 @@ export class Timeline {
     }
     if (run.isDone && this.ended === null) {
       const result = run.result();
-      const { things } = this;
-      const marks = marksOf(recorder, run.evidence(), things, run.driver.healedAt);
+      const { valueNames } = this;
+      const marks = marksOf(recorder, run.evidence(), valueNames, run.driver.healedAt);
       this.ended = { result, marks };
     }
     return run.isDone;
@@ -156,12 +156,12 @@ export class Timeline {
   }
 
   /** The readable names of the values that have been written so far. */
-  get things(): Things {
+  get valueNames(): ValueNames {
     const { history } = this.run.driver;
     if (this.named?.size !== history.size) {
-      this.named = { size: history.size, things: new Things(history) };
+      this.named = { size: history.size, valueNames: new ValueNames(history) };
     }
-    return this.named.things;
+    return this.named.valueNames;
   }
 
   get history(): History {
@@ -194,7 +194,7 @@ export class Timeline {
    * the key that the viewer has chosen, if any.
    */
   frameAt(at: number, key: string | null = null): Frame {
-    return frameOf(this.runAt(at), at, this.things, key);
+    return frameOf(this.runAt(at), at, this.valueNames, key);
   }
 
   ringAt(at: number): Ring {

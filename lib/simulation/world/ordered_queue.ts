@@ -7,7 +7,7 @@
  * different moments, and two runs that differ only in the order of independent events end in the
  * same state. `explore/` searches such runs, and `event_order.ts` repeats one.
  */
-import { isMoving, type Task } from "./tasks.ts";
+import { isInFlight, type Task } from "./tasks.ts";
 import { copyFields } from "../../copy_fields.ts";
 
 interface Planned {
@@ -89,7 +89,7 @@ export class OrderedQueue {
   }
 
   push(at: number, task: Task): void {
-    if (isMoving(task)) this.inFlight.push(task);
+    if (isInFlight(task)) this.inFlight.push(task);
     else if (task.kind === "timer") {
       this.timers[task.node] = { at: this.momentFor(at), order: AS_PLANNED, task };
     } else this.pushEarly(at, AS_PLANNED, task);

@@ -30,7 +30,7 @@ import { MessageRouter } from "./message_router.ts";
 import { Network, type NetworkCounters, type Regions } from "../../faults/network.ts";
 import { OrderedQueue } from "./ordered_queue.ts";
 import { Processes } from "./processes.ts";
-import { type ClientAnswer, isAct, isMoving, type Packet, type Task } from "./tasks.ts";
+import { type ClientAnswer, isAct, isInFlight, type Packet, type Task } from "./tasks.ts";
 import { TraceHash } from "./trace_hash.ts";
 import type { Tracer } from "./tracer.ts";
 import { DIRECT_WIRE, JSON_WIRE, type Wire } from "./wire_copy.ts";
@@ -198,7 +198,7 @@ export class Simulation implements World {
    */
   get isQuiet(): boolean {
     return this.router.network.heldCount + this.faults.holds.taken.size === 0 &&
-      !this.queue.waiting().some(isMoving);
+      !this.queue.waiting().some(isInFlight);
   }
 
   /** The number of steps that replicas have taken, also called protocol events. */

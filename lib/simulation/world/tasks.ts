@@ -95,7 +95,7 @@ export function isAct({ kind }: Task): boolean {
  * True if the task is a message or a disk access in progress, rather than something planned for a
  * certain time.
  */
-export function isMoving(task: Task): boolean {
+export function isInFlight(task: Task): boolean {
   const { kind } = task;
   return kind !== "timer" && kind !== "wake" && kind !== "lift" && kind !== "order" &&
     kind !== "renew-disk" && !isAct(task);

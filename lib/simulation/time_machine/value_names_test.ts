@@ -25,14 +25,14 @@ function played(...scenario: Parameters<typeof scenarioOf>): Timeline {
   return timeline;
 }
 
-const writtenIn = ({ operations, things }: Timeline) =>
-  operations.flatMap(({ id }) => things.writtenBy(id) ?? []);
+const writtenIn = ({ operations, valueNames }: Timeline) =>
+  operations.flatMap(({ id }) => valueNames.writtenBy(id) ?? []);
 const textsOf = ({ marks }: Timeline, kind: string) =>
   marks.filter((mark) => mark.kind === kind).map(({ text }) => text);
 
 const CART: readonly Request[] = [[1, "put", "tea"], [2, "put", "$& é"], [20, "update", "jam"]];
 
-Deno.test("things: an update holds what it read and its own item, and the run is the same", () => {
+Deno.test("value names: an update holds what it read and its own item, and the run is the same", () => {
   const timeline = played(CART);
   assert.deepEqual(writtenIn(timeline), ["tea", "$& é", "tea, $& é, jam"]);
   assert.deepEqual(timeline.frameAt(15_000).keys[0]?.copies[0]?.values, ["tea", "$& é"]);
@@ -41,22 +41,22 @@ Deno.test("things: an update holds what it read and its own item, and the run is
   assert.deepEqual(listed.map(({ item }) => item), ["tea", "$& é", "jam"]);
 });
 
-Deno.test("things: writes without an item get unused names, and long values show their end", () => {
+Deno.test("value names: writes without an item get unused names, and long values show their end", () => {
   assert.deepEqual(writtenIn(played([[1, "put"], [20, "put", "milk"]])), ["bread", "milk"]);
   const updates = [..."abcdefg"].map((item, i): Request => [20 * i, "update", item]);
   assert.deepEqual(writtenIn(played(updates)).slice(4), ["a, b, c, d, e", "…, e, f", "…, f, g"]);
 });
 
-Deno.test("things: an item is one short line, and only a write has one", () => {
+Deno.test("value names: an item is one short line, and only a write has one", () => {
   for (const item of ["", " ", "a\nb", "x".repeat(41)]) {
     assert.throws(() => scenarioOf([[1, "put", item]]), /item must be a text of 1 to 40/);
   }
   assert.throws(() => scenarioOf([[1, "get", "tea"]]), /item must be left out/);
 });
 
-Deno.test("things: marks, explanations, messages and steps name no stored value", () => {
+Deno.test("value names: marks, explanations, messages and steps name no stored value", () => {
   const timeline = played(CART);
-  const { marks, things, recorder: { messages, steps } } = timeline;
+  const { marks, valueNames, recorder: { messages, steps } } = timeline;
   assert.deepEqual(textsOf(timeline, "siblings"), [
     "get #3 of cart returned 2 siblings: “tea” and “$& é”",
   ]);
@@ -64,8 +64,10 @@ Deno.test("things: marks, explanations, messages and steps name no stored value"
     ...marks.flatMap((mark) => new Why(timeline).explain(mark)?.sentences ?? []).map(({ text }) =>
       text
     ),
-    ...messages.flatMap((each) => [messageLabel(each, things), messageSentence(each, things)]),
-    ...steps.map((step) => stepSentence(step, things)),
+    ...messages.flatMap((
+      each,
+    ) => [messageLabel(each, valueNames), messageSentence(each, valueNames)]),
+    ...steps.map((step) => stepSentence(step, valueNames)),
   ];
   assert.match(texts[0] ?? "", /returned “tea” and “\$& é”/);
   assert.doesNotMatch(texts.join("\n"), /\bw\d| over \{/);
@@ -86,9 +88,9 @@ Deno.test("labels: a Merkle exchange tells what was compared and what differed",
     config: { antiEntropyIntervalMs: 200, partitions: 4, hintedHandoff: false },
     faults: [{ kind: "loss", to: ["n3"], legs: ["W"], probability: 1, atMs: 10, forMs: 30 }],
   });
-  const { recorder: { messages, notes }, things } = timeline;
+  const { recorder: { messages, notes }, valueNames } = timeline;
   assert.match(
-    messages.map((each) => messageLabel(each, things)).join("\n"),
+    messages.map((each) => messageLabel(each, valueNames)).join("\n"),
     /compare 4 Merkle roots.*roots differ: 1 of 4.*leaf \d+ differs.*“tea”.*roots equal/s,
   );
   assert.match(textsOf(timeline, "repair")[0] ?? "", /1 of 4 ranges differed, 1 key repaired$/);
@@ -104,15 +106,19 @@ Deno.test("every fault that lasts has a sentence for its end", () => {
   }
 });
 
-Deno.test("things: the set undoes only the additions that a removal had seen, and the union none", () => {
+Deno.test("value names: the set undoes only the additions that a removal had seen, and the union none", () => {
   const run = (...updates: readonly (readonly [atMs: number, change: object])[]) => {
     const operations = [[1, { item: "tea" }] as const, ...updates].map(([atMs, change], client) => (
       { atUs: atMs * 1_000, client, act: "update", key: "cart", node: "n1", ...change }
     ));
     const timeline = played([], { workload: { kind: "script", operations } });
-    const { things, operations: all } = timeline;
+    const { valueNames, operations: all } = timeline;
     const last = all.filter(({ kind }) => kind === "put").slice(-2).map(({ id }) => id);
-    return [...writtenIn(timeline), things.merged(last, "union"), things.merged(last, "set")];
+    return [
+      ...writtenIn(timeline),
+      valueNames.merged(last, "union"),
+      valueNames.merged(last, "set"),
+    ];
   };
   const removal = [50, { removes: "tea" }] as const;
   const [jam, tea] = [{ item: "jam" }, { item: "tea" }];

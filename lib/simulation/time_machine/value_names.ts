@@ -37,7 +37,7 @@ interface Cart {
   readonly hasMore: boolean;
 }
 
-export class Things {
+export class ValueNames {
   private readonly carts = new Map<number, Cart>();
   /** The item that each put added, by the put's id. */
   private readonly added = new Map<number, Item>();
