@@ -42,7 +42,9 @@ export interface Conversation<C extends Coordinator = Coordinator> {
   readonly calls: number[];
   /** The era in which it began: what it carries is no older (`reaping.ts`). */
   readonly era: number;
-  /** Of the values in answers that it keeps until it ends. */
+  /**
+   * The size of the values that the conversation has received in answers, and keeps until it ends.
+   */
   bytes: number;
 }
 
@@ -50,7 +52,7 @@ export interface Call {
   readonly conversation: number;
   readonly to: NodeId;
   readonly sentAt: Micros;
-  /** Of the values that are sent: they are kept until the answer. */
+  /** The size of the values that the call has sent. They are kept until the answer arrives. */
   readonly bytes: number;
   readonly debt: Debt;
 }
@@ -113,7 +115,7 @@ export class Conversations implements PeerView {
   private readonly open = new IdTable<Conversation>();
   private readonly calls = new IdTable<Call>();
   private readonly debts = new Map<NodeId, Debt>();
-  /** Of all values that open conversations have sent or received. */
+  /** The total size of the values that open conversations have sent or received. */
   bytes = 0;
 
   constructor(private readonly membership: Members, private readonly bytesMax: number) {}

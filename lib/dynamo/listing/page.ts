@@ -19,7 +19,7 @@ export class Page {
   private work = 0;
 
   constructor(
-    /** Of the client's request. */
+    /** The id of the client's request. */
     readonly id: number,
     readonly request: ListRequest,
     readonly options: ResolvedOptions,

@@ -363,7 +363,7 @@ Deno.test("range sender: when ranges join while it goes through them, the others
   const membership = afterLeave(before, LEAVING, LEAVING, false);
   const { ring } = membership;
   const ranges = Array.from({ length: ring.rangeCount }, (_, range) => ring.range(range));
-  // Of the first range that it writes the register of, the second half has moved already.
+  // The second half of the first range whose register this node writes has moved already.
   const first = ranges.findIndex((_, range) => ring.primaries(range)[0] === LEAVING);
   const { start, end } = ranges[first] as typeof ranges[0];
   const middle = start.slice(0, 16) + "f".repeat(16);

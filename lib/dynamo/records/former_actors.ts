@@ -11,7 +11,7 @@ import { type CausalContext, highestCounterIn, type Siblings } from "../versions
 
 interface Former {
   readonly actor: Actor;
-  /** Of its last write of the key. */
+  /** The counter of the actor's last write of the key. */
   readonly counter: number;
 }
 

@@ -171,7 +171,7 @@ Deno.test("handoff: each delivery makes room for the next, page after page", () 
     "those that the index alone has are not",
   );
   assert.deepEqual(pages, [64, 1]);
-  // Those that the index alone had are counted until the next look finds nothing.
+  // Hints that only the index had are counted until the next scan finds nothing.
   bench.pass(1_000);
   bench.step({ kind: "hints-scanned", id: bench.one("scan-hints").id, places: [] });
   assert.deepEqual(bench.replica.stats().hints, {});

@@ -1,6 +1,6 @@
 /**
  * The replicas that were asked for one request, and how far each has come. Both coordinators count
- * with it, and a client sees it as the waterfall of its request.
+ * with it, and a client sees it as the timing of its request.
  */
 import type { Place } from "../ring/placement.ts";
 import type { ReplicaTrace } from "../types/client_messages.ts";
@@ -38,9 +38,12 @@ export class ReplicaResponses {
    * through any number of changes of owners.
    */
   answered = 0;
-  /** Those of them from primaries. */
+  /** How many of the answers in `answered` came from primaries. */
   answeredPrimaries = 0;
-  /** Those of them that cannot say that the key is absent, and why; null while there is none. */
+  /**
+   * The answers that cannot show that the key is absent, each with its reason. Null while there is
+   * none.
+   */
   caveats: { readonly node: NodeId; readonly primary: boolean; readonly caveat: Caveat }[] | null =
     null;
   private failed = 0;
@@ -112,7 +115,7 @@ export class ReplicaResponses {
     return silent.map((p) => p.node);
   }
 
-  /** Those that were passed over, are still silent, and have no stand-in yet. */
+  /** Returns the replicas that were passed over, are still silent, and have no stand-in yet. */
   unreplaced(): Pick<ReplicaResponse, "node" | "sentAt" | "isReplaced">[] {
     return this.list.filter((p) => p.outcome === "pending" && p.passedOver && !p.isReplaced);
   }
@@ -123,7 +126,7 @@ export class ReplicaResponses {
     return sent.length === 0 ? null : Math.min(...sent) + patienceUs;
   }
 
-  /** Those that are waited for and that another node can stand in for. */
+  /** Returns the replicas that the request waits for, and for which another node can stand in. */
   private replaceable(): ReplicaResponse[] {
     return this.list.filter(({ node, outcome, passedOver }) =>
       outcome === "pending" && !passedOver && node !== this.needed

@@ -90,7 +90,10 @@ export interface RecoveryState {
   readonly waitingFor: readonly NodeId[];
   /** The name of the restore that this node is waiting to finish; absent if there is none. */
   readonly restoring?: string;
-  /** Those of `waitingFor` whose snapshots are from the other side of an earlier restore, if any. */
+  /**
+   * The nodes in `waitingFor` whose snapshots are from the other side of an earlier restore. Absent
+   * if there is none.
+   */
   readonly otherSide?: readonly NodeId[];
   /**
    * The starts of this node's ranges that were never complete on its disk; absent if there is none.

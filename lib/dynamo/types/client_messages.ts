@@ -44,7 +44,7 @@ export interface DeleteRequest extends RequestOptions {
 /** What a client may ask of any node. */
 export type ClientRequest = GetRequest | PutRequest | DeleteRequest;
 
-/** How one replica took part in a request, for the waterfall and for curious clients. */
+/** How one replica took part in a request. Pages draw the request's timing from this. */
 export interface ReplicaTrace {
   readonly node: NodeId;
   readonly primary: boolean;
@@ -93,7 +93,7 @@ export interface WriteReply {
   readonly coordinator: NodeId;
   /** Nodes that had committed before this answer, fallbacks included. */
   readonly acks: readonly NodeId[];
-  /** Those of them that hold a hint, and for whom. */
+  /** The nodes in `acks` that hold a hint, each with the owner for which the hint is kept. */
   readonly hints: readonly { readonly holder: NodeId; readonly for: NodeId }[];
   readonly replicas: readonly ReplicaTrace[];
   /** Only for a delete without a context: whether its read met a value. Older nodes leave it out. */

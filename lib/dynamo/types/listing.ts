@@ -51,7 +51,7 @@ export interface SliceReply {
   readonly end: Span["end"];
   /** How many records the replica has read for this. */
   readonly examined: number;
-  /** Those of the request's `owners` that it knows to be removed. */
+  /** The nodes in the request's `owners` that the replica knows to be removed. */
   readonly removed: readonly NodeId[];
   /** Its disk refuses new keys, so stand-ins may have some that it lacks. */
   readonly isFull: boolean;

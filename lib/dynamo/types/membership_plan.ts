@@ -48,7 +48,10 @@ export interface MembershipPlan {
   readonly planId: string;
   readonly act: MembershipAct;
   readonly moves: readonly RangeMove[];
-  /** Of a forced removal: the ranges whose last owner the node is, and their part of the ring. */
+  /**
+   * The cost of a forced removal: how many ranges have the node as their last owner, and their
+   * share of the ring.
+   */
   readonly lost?: { readonly ranges: number; readonly share: number };
   readonly balance: {
     readonly before: Readonly<Record<NodeId, NodeShare>>;

@@ -234,14 +234,18 @@ export type PeerReply =
     readonly status: "counts";
     /** By how much this node's counts are ahead of the sender's; null if the fingerprints differ. */
     readonly ahead: CountsText | null;
-    /** Of this node's view of the membership, if it differs. */
+    /**
+     * The digests of this node's view of the membership. Absent if the sender has the same view.
+     */
     readonly membership?: PartDigests;
   }
   | {
     readonly status: "gossip";
     readonly newer: readonly StateLine[];
     readonly wanted: readonly NodeId[];
-    /** Of this node's view of the membership, if it differs. */
+    /**
+     * The digests of this node's view of the membership. Absent if the sender has the same view.
+     */
     readonly membership?: PartDigests;
   }
   | {
@@ -293,7 +297,10 @@ export type PeerReply =
     readonly status: "reap";
     /** The era that this node has reached, durably if a new one was told. */
     readonly era: number;
-    /** Of each round that this node watches, its name here and the keys whose tombstones must stay. */
+    /**
+     * For each round that this node watches: the round's name on this node, and the keys whose
+     * tombstones must stay.
+     */
     readonly rounds: readonly RoundAnswer[];
   }
   | { readonly status: "forwarded"; readonly reply: ClientReply }

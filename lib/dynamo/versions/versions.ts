@@ -173,7 +173,7 @@ const lww: Versioning = {
   },
   merge(a, b) {
     const lastStampUs = Math.max(...a.map(stampOf), ...b.map(stampOf));
-    // Of several with one stamp the greatest dot wins.
+    // If several versions have the latest stamp, the one with the greatest dot wins.
     return sorted([...a, ...b].filter((version) => stampOf(version) === lastStampUs)).slice(-1);
   },
 };

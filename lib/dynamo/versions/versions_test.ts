@@ -278,7 +278,7 @@ Deno.test("versions: lww stamps are above all that writer and replica have seen"
   const over = at("a", a.siblings, 0, 5);
   assert.deepEqual([over.version.stampUs, over.version.dot], [11, ["a", 2]]);
   assert.equal(at("a", a.siblings, 20, 5).version.stampUs, 21);
-  // Of equal stamps the greater actor wins, on every replica.
+  // With equal stamps, the greater actor wins, on every replica.
   const b = at("b", [], 0, 10);
   assert.deepEqual(merge(a.siblings, b.siblings), b.siblings);
   assert.deepEqual(merge(b.siblings, a.siblings), b.siblings);
