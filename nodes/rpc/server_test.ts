@@ -205,8 +205,8 @@ for (
 }
 
 Deno.test("the examples of the JSON-RPC 2.0 specification get its answers", async () => {
-  type Answer = { id: unknown; error?: { code: number } };
-  const outline = (answer: Answer | Answer[]): unknown[] =>
+  type RpcAnswer = { id: unknown; error?: { code: number } };
+  const outline = (answer: RpcAnswer | Answer[]): unknown[] =>
     Array.isArray(answer) ? answer.map(outline) : [answer.id, answer.error?.code ?? "result"];
   const invalid = [null, -32600];
   const examples = [

@@ -65,9 +65,9 @@ Deno.test("lessons: the right answers are true", () => {
   assert.deepEqual(outcomes(run("siblings")).at(-1), [1, 2]);
   assert.deepEqual(outcomes(run("last-writer")).at(-1), [2]);
   assert.deepEqual(outcomes(run("clocks")).at(-1), [1, 2, 3]);
-  const { operations, things } = run("cart");
+  const { operations, valueNames } = run("cart");
   assert.deepEqual(
-    operations.flatMap(({ merge, returned }) => merge ? [things.merged(returned, merge)] : []),
+    operations.flatMap(({ merge, returned }) => merge ? [valueNames.merged(returned, merge)] : []),
     ["eggs", "milk, bread, eggs", "bread, eggs"],
   );
   // One read sees the write in progress, a later read does not, and then the write is acknowledged.
