@@ -113,9 +113,9 @@ function adding(method: "on" | "prependListener"): ProxyHandler<Real> {
       if (sandbox !== undefined) {
         emitterOf(sandbox)[method](...args);
         if (sandbox !== sandbox.main || ERRORS.test(event)) return self;
-        // The user's function is part of the test runner, so it also listens for real signals and
-        // the real exit. Register that outside the run, where `exit` ends the runner. Otherwise
-        // Ctrl-C would not work.
+        // The test function, unlike a simulated process, belongs to the test runner's real process.
+        // So its listener is also added to the real `process`, outside the sandbox, where `exit`
+        // ends the runner. Otherwise Ctrl-C would not stop the runner.
         return sandboxContext.run(undefined, Reflect.apply, real, self, args);
       }
       const result = Reflect.apply(real, self, args);

@@ -306,7 +306,8 @@ export class PeerContacts implements Handshake {
       return `the nodes belong to different clusters: '${self.id}' to ${own[0]}, and ` +
         `'${sender}' to ${shown(clusterIds?.[0] ?? cluster)}`;
     }
-    // The sender belongs to this cluster now, so drop any claim that it made from another cluster.
+    // The sender belongs to this cluster. If it has claimed earlier that this node is a member of
+    // another cluster, that claim is out of date.
     this.claims.delete(originOf(envelope) ?? "");
     this.strangers.delete(this.warningOf(envelope));
     this.node.tokens.learn(sealKeys);
