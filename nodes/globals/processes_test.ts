@@ -187,3 +187,12 @@ Deno.test("fuzz: state that takes many seeds to show is warned of", async () => 
   const slower = await fuzz({ seeds: 1, nodes: 1, kinds: [] }, () => sleep(100 * ++calls));
   assert.match(slower.warnings.join(), /The runs took/);
 });
+
+Deno.test("timers: a cleared timer still reports ref() and unref(), as in Node.js", async () => {
+  const seen = await valueOf(() => {
+    const timer = setTimeout(() => {}, 10);
+    clearTimeout(timer);
+    return [timer.unref().hasRef(), timer.ref().hasRef()];
+  });
+  assert.deepEqual(seen, [false, true]);
+});

@@ -46,13 +46,13 @@ export class VirtualTimer {
   }
 
   ref(): this {
-    if (this.#wait !== null) this.#hasRef = true;
+    this.#hasRef = true;
     this.#wait?.keepAlive(true);
     return this;
   }
 
   unref(): this {
-    if (this.#wait !== null) this.#hasRef = false;
+    this.#hasRef = false;
     this.#wait?.keepAlive(false);
     const { main } = this.#sandbox;
     main.resetTimersDueUs = Math.max(main.resetTimersDueUs, this.#resetDueUs);
