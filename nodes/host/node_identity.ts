@@ -180,8 +180,9 @@ export function initialConfigIdOf({ config, ring }: InitialClusterConfig): strin
  * the same settings. The first is the cluster's id: the random id of its first member's first data
  * directory.
  *
- * If that member has a new data directory, its id follows. In release 0.1, a founder made a new
- * initial configuration on each new disk, so the members of one cluster may differ in the first id.
+ * If that member has a new data directory, the list also has the id of the new directory. In release
+ * 0.1, a founder made a new initial configuration on each new disk, so the members of one cluster may
+ * differ in the first id.
  * Two nodes therefore belong to the same cluster if they have any id in common.
  */
 export function clusterIdsOf(

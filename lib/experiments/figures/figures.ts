@@ -119,7 +119,8 @@ function dependsOnEdges({ counts }: Sample): boolean {
 
 /**
  * Returns a test of whether a latency figure depends on a few slow operations. `share` is the
- * largest part of the variance that the slowest operations may account for.
+ * largest part of the variance that the slowest operations may account for. The test is also true
+ * if recurring faults have seldom disturbed a request.
  */
 function dependsOnFewSlow(share: number): (sample: Sample) => boolean {
   return (sample) =>

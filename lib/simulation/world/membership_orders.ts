@@ -293,8 +293,10 @@ export class MembershipOrders {
 
 /**
  * True if the node has used this disk as a member, and the other running machines that know the
- * node all know the disk's directory. A removal cannot name a directory that was put in place
- * unnoticed. Only its old era keeps such a directory out.
+ * node all know the disk's directory.
+ *
+ * This matters because the removal of a node bans only the data directories that the members know.
+ * The cluster refuses any other directory of that node only if its reaping era is outdated.
  */
 export function isKnownDirectory(
   machines: readonly Machine[],

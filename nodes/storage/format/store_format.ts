@@ -16,8 +16,9 @@ export const MIGRATED_FORMAT = 1;
 export const IDENTITY = "identity";
 
 /**
- * Returns the first bytes of the key `[keyspace, bytes]` as Deno KV encodes it in SQLite. The key's
- * own bytes follow, and then a zero.
+ * Returns the first bytes of the key `[keyspace, bytes]` as Deno KV encodes it in SQLite.
+ * `keyspace` must be one character. In the full key, `bytes` follows with each zero written as 0, 255,
+ * and then a single zero.
  */
 export function keyPrefixOf(keyspace: string): Uint8Array {
   return Uint8Array.of(2, keyspace.charCodeAt(0), 0, 1);
