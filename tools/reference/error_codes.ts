@@ -75,7 +75,7 @@ const EXPLANATIONS: Readonly<Record<NodeProblemCode, Explanation>> = {
     remedy: "Try another node. Before you repeat a write, [check `definite`](#when-a-write-fails).",
   },
   "overloaded": {
-    cause: "The node has reached one of its [limits](#limits).",
+    cause: "One of its [limits](#limits) has been reached.",
     remedy: "Send the request again later, or to another node.",
   },
   "storage-failed": {
