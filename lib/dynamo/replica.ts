@@ -151,7 +151,7 @@ export class Replica {
     return this.node.recovery.suspicion;
   }
 
-  /** Whether a member has yet to answer the question about this disk that a start asks. */
+  /** True if a member has yet to answer the roll call: see `recovery/roll_call.ts`. */
   get awaitsPeers(): boolean {
     return this.node.recovery.rollCall.isUnderWay;
   }

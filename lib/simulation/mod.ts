@@ -49,7 +49,7 @@ export interface ScenarioResult {
     readonly asserted: boolean;
     readonly examined: number;
     readonly found: number;
-    /** A remark that adds to the counts, such as how many deletes a partition has undone. */
+    /** A remark on the counts, such as how many deletes without a context missed a value. */
     readonly note?: string;
   }[];
   /** The number of acknowledged writes that are lost because faults destroyed W of their copies. */

@@ -170,8 +170,8 @@ export class ChangeLog {
     if (this.checkRestore()) return;
     const { status, waitingFor } = replica.recovery;
     if (replica.diskSuspicion !== null) {
-      // Wait before logging: usually the other owners answer at once, and the restart logs the
-      // outcome.
+      // The disk seems outdated. Wait before logging that: usually the other owners answer at once,
+      // and the node then restarts itself and logs why.
       if (uptimeMs > UNCONFIRMED_MS) {
         this.begin("outdated", `${replica.diskSuspicion}. ${SUSPECT_DISK_ADVICE}`);
       }

@@ -42,8 +42,8 @@ export interface Reason {
    */
   readonly importable?: Importable;
   /**
-   * The deleted keys that have come back. The earlier file has no tombstones for them, so an import
-   * cannot delete them again.
+   * How many keys were probably deleted and have come back, with one example. The earlier file has no
+   * tombstones for these keys, so an import cannot delete them again.
    */
   readonly revived?: { readonly keys: number; readonly example: string };
 }
