@@ -69,8 +69,7 @@ export function costOf(
     // A get needs at least one owner: only an owner has the older keys, and can say that a key
     // is absent.
     if (readingOwners < Math.max(1, pr) || replicas(readingOwners, readers) < r) {
-      cost.unreadable
-        .push(range);
+      cost.unreadable.push(range);
     } else if (readingOwners < r) cost.unsure.push(range);
   }
   return cost;

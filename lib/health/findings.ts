@@ -66,10 +66,8 @@ export function findingsOf(view: ClusterView, asker: Asker): Finding[] {
 
 export function judge(view: ClusterView, asker: Asker): Judgement {
   const situation = new Situation(view, asker);
-  const diagnoses = [...losses(situation), ...outages(situation), ...warnings(situation)].sort((
-    a,
-    b,
-  ) => rankOf(a) - rankOf(b));
+  const diagnoses = [...losses(situation), ...outages(situation), ...warnings(situation)]
+    .sort((a, b) => rankOf(a) - rankOf(b));
   const steps = diagnoses.map(({ code, nodes }) => STEPS[code](nodes, situation));
   const findings = diagnoses.map((each, i) => {
     const next = steps[i] as string;

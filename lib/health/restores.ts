@@ -173,16 +173,14 @@ export function restoreAgain(admin: (words: string) => string, at: string | unde
 
 export function apartStep(nodes: readonly NodeId[], situation: Situation): string {
   const [at] = nodes.flatMap((id) => situation.view.members.get(id)?.restore?.at ?? []).sort();
-  return `${
-    restoreAgain((words) => situation.admin(words), at)
-  }\nTo keep the merged data, delete the ` +
+  const again = restoreAgain((words) => situation.admin(words), at);
+  return `${again}\nTo keep the merged data, delete the ` +
     'keys that have returned: see "Keys that are back" in docs/backup.md.';
 }
 
 export function reuseStep(nodes: readonly NodeId[], situation: Situation): string {
-  return `${
-    restoreAgain((words) => situation.admin(words), undefined)
-  }\nIf you did not mean to restore ` +
+  const again = restoreAgain((words) => situation.admin(words), undefined);
+  return `${again}\nIf you did not mean to restore ` +
     `all nodes, restart ${
       listed(nodes)
     } without --restored or DYNAMO_RESTORED, one node at a time.`;

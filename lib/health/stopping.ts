@@ -38,9 +38,8 @@ const BANS: StopReasons = {
   "store-gone": (nodes) =>
     `${clauseAbout(nodes, CONDITIONS["store-gone"])}: save the keys first, as \`status\` says`,
   "reload-failed": (nodes) =>
-    `${
-      clauseAbout(nodes, "has")
-    } found files that cannot work: correct them, and send SIGHUP again`,
+    `${clauseAbout(nodes, "has")} found files that cannot work: ` +
+    "correct them, and send SIGHUP again",
 };
 
 /** The findings whose step is to wait, and to stop no node meanwhile. */

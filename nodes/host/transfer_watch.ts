@@ -30,7 +30,7 @@ export class TransferWatch {
   poll(): void {
     const { replica, uptimeMs } = this.node;
     const stepsLeft = this.ownSteps.length;
-    const progress = stepsLeft === 0 ? null : `${stepsLeft}  ${keysAndRanges(replica)}`;
+    const progress = stepsLeft === 0 ? null : `${stepsLeft} ${keysAndRanges(replica)}`;
     if (progress === null || progress !== this.last.progress) {
       this.last = { progress, atMs: uptimeMs };
     }
