@@ -206,7 +206,7 @@ for (
 
 Deno.test("the examples of the JSON-RPC 2.0 specification get its answers", async () => {
   type RpcAnswer = { id: unknown; error?: { code: number } };
-  const outline = (answer: RpcAnswer | Answer[]): unknown[] =>
+  const outline = (answer: RpcAnswer | RpcAnswer[]): unknown[] =>
     Array.isArray(answer) ? answer.map(outline) : [answer.id, answer.error?.code ?? "result"];
   const invalid = [null, -32600];
   const examples = [
