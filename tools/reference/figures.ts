@@ -11,31 +11,15 @@ import { markdownTable } from "./markdown_table.ts";
 const COLUMNS = ["figure", "title and meaning", "measured for", "can be plotted against time"];
 const OVER_TIME_CELLS = { value: "yes", rate: "yes, per second", nothing: "no" };
 
-/**
- * A report lists the figures in order, so a figure's description may point at the one before it. A
- * row of the manual is read alone, so these words are replaced by what they point at.
- */
-const REFERENTS: Partial<Record<Figure, readonly [words: string, replacement: string]>> = {
-  mean: ["of these", "of the operations that succeeded"],
-  bytes: ["these messages", "all messages that `messages` counts"],
-  repairBytes: ["of it", "of `bytes` that is"],
-};
-
 /** Returns a row for each figure, with the title and the description that reports print. */
 export function figuresTable(): string {
   return markdownTable(COLUMNS, FIGURE_NAMES.map(cellsOf));
 }
 
 function cellsOf(figure: Figure): string[] {
-  const { title, overTime } = FIGURES[figure];
-  const meaning = `**${title}:** ${descriptionOf(figure)}`;
+  const { title, about, overTime } = FIGURES[figure];
+  const meaning = `**${title}:** ${about}`;
   return [`\`${figure}\``, meaning, scopeOf(figure), OVER_TIME_CELLS[overTime]];
-}
-
-function descriptionOf(figure: Figure): string {
-  const { about } = FIGURES[figure];
-  const referent = REFERENTS[figure];
-  return referent === undefined ? about : about.replace(...referent);
 }
 
 function scopeOf(figure: Figure): string {

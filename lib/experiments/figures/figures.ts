@@ -148,7 +148,7 @@ const DEFINITIONS = {
   mean: {
     title: "Mean latency",
     label: "mean, ms",
-    about: "mean latency of these, ms",
+    about: "mean latency of the operations that succeeded, ms",
     of: ({ tally }) => tally.latency.meanMs ?? NaN,
     isUnreliable: dependsOnFewSlow(1 / 2),
     overTime: "value",
@@ -209,14 +209,15 @@ const DEFINITIONS = {
   bytes: {
     title: "Traffic between nodes",
     label: "bytes",
-    about: "the size of these messages",
+    about: "the size of the messages between nodes in one run, until the copies are equal",
     ...meanOfRuns("bytes"),
     overTime: "rate",
   },
   repairBytes: {
     title: "Traffic for repair",
     label: "bytes of repair",
-    about: "the part of it for read repair, handoff, anti-entropy and the copying of ranges",
+    about:
+      "the bytes between nodes that serve read repair, handoff, anti-entropy and the copying of ranges",
     ...meanOfRuns("repairBytes"),
     overTime: "rate",
   },
