@@ -79,7 +79,7 @@ export function pointsLeft(
 
 /**
  * Runs the remaining points in parallel, one at a time on each of `runners`. Resolves early if the
- * signal is aborted.
+ * signal is aborted. Rejects with a {@link PointFailure} if a point fails.
  */
 export async function runPoints(
   prepared: Pick<Prepared, "pointCount">,

@@ -47,7 +47,7 @@ const OPEN_MIN = 256;
 const STEPS_PER_SECOND_MAX = 1_000_000;
 /**
  * The share of the requests that are *read-backs*: gets of a key that are sent as soon as its put
- * is acknowledged.
+ * is acknowledged. It is lower if the load has fewer puts or fewer gets than that.
  */
 const READ_BACKS = 0.25;
 

@@ -21,7 +21,10 @@ import {
 
 const RULES = ["by-the-clock", "by-everybody's-word"] as const;
 const SETTLE_MS = 120_000;
-/** The time that a returned node is given to fetch the tombstones by anti-entropy. */
+/**
+ * The time that a returned node may need to fetch the tombstones by anti-entropy. The checks count
+ * a node as back in time only if it returns at least this long before the grace time ends.
+ */
 const CATCH_UP_MS = 20_000;
 const CONCURRENT_CLIENTS = 16;
 

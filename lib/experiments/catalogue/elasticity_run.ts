@@ -30,8 +30,8 @@ export interface Point {
 
 export const HOURS = 24;
 /**
- * The number of nodes that the flat load needs. That load lies midway between two cluster sizes, so
- * that noise does not make the autoscaler switch.
+ * The number of nodes that the flat load needs, unless `nodesMin` is higher. That load lies midway
+ * between two cluster sizes, so that noise does not make the autoscaler switch.
  */
 const FLAT_NODES = REPLICAS + 1;
 /** The rate of reads of the hot key, as a multiple of one node's capacity. */

@@ -31,8 +31,8 @@ const pushPull = (n: number) =>
  */
 const WARM_UP = 10;
 /**
- * While nothing changes, a node may send this many bytes for each member in one gossip interval,
- * plus `CALM_BYTES`.
+ * The bound of the check on calm traffic: while nothing changes, a node must send at most this many
+ * bytes for each member in one gossip interval, plus `CALM_BYTES`.
  */
 const CALM_BYTES_PER_MEMBER = 6;
 const CALM_BYTES = 200;

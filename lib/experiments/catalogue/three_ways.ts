@@ -42,8 +42,8 @@ const BEYOND_MIN = 30;
 const MS_PER_SECOND = 1_000;
 const CONCURRENCY_MAX = 1_000;
 /**
- * Reads are made at the times after a write at which the model predicts these shares of fresh
- * reads.
+ * Reads are made right after a write, and at the times at which the model predicts these shares of
+ * fresh reads. With R + W > N every read is fresh, so fixed times are used instead.
  */
 const SHARES: readonly number[] = [0.5, 0.7, 0.8, 0.9, 0.95, 0.99, 0.999];
 
@@ -221,7 +221,8 @@ function errorChecks(row: Row, consistentMost: number, latencyMost: number): Che
       consistentMost,
       "percentage points",
     ),
-    // At R = W = 1 the model's latencies are 0, so there is no relative error.
+    // There is no relative error at R = W = 1, where the model's latencies are 0, nor with too few
+    // samples for any percentile.
     ...(row.rmseLatency === null ? [] : [checkAtMost(
       `${name} of latency percentiles`,
       numberIn(row, "rmseLatency"),

@@ -206,8 +206,8 @@ export const TUNING = defineExperiment({
 });
 
 /**
- * Returns an entry for each get that began after an acknowledged put of its key: the time since the
- * last such put, and how many of those puts the get missed.
+ * Returns an entry for each successful get that began after an acknowledged put of its key: the
+ * time since the last such put, and how many of those puts the get missed.
  */
 function stalenessOfReads({ operations, causality, stale }: MeasuredRun): ReadStaleness[] {
   return operations.flatMap(({ id, kind, outcome, key, startedAt, returned }) => {

@@ -27,8 +27,8 @@ interface LiveRead extends LiveResult {
 }
 
 /**
- * The client's timeout. It is longer than any timeout of a node, so that the nodes decide which
- * requests have taken too long.
+ * The client's timeout. It is as long as the longest timeout that an experiment gives its real
+ * nodes, so that the client does not give up on a request that a node would still serve in time.
  */
 const TIMEOUT_MS = 60_000;
 

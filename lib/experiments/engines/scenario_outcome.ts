@@ -76,9 +76,9 @@ function mayLoseOrMoveCopies(fault: Fault): boolean {
 
 /**
  * Continues the run until the figure `lost` can no longer change, and returns the checkers'
- * results. With dotted version vectors, an owner that has a write keeps it or a successor, whatever
- * message may still arrive. So if all clients have their answers and no copy is missing, the rest
- * of the healing is skipped.
+ * results. With dotted version vectors, and without faults that lose or move copies, an owner that
+ * has a write keeps it or a successor, whatever message may still arrive. In such a run, the rest
+ * of the healing is skipped if all clients have their answers and no copy is missing.
  */
 function checkLosses(run: Run, signal: AbortSignal): CheckResult[] {
   const { scenario, driver } = run;

@@ -68,8 +68,9 @@ export interface SimulatedClusterPlan {
 }
 
 /**
- * The default settings, which switch off all background work. An experiment turns on what it
- * studies.
+ * The default settings, which switch off sloppy quorums, hinted handoff, read repair, gossip and
+ * anti-entropy. An experiment turns on what it studies. The scrub and reaping keep their usual
+ * intervals.
  */
 const QUIET: Partial<ClusterConfig> = {
   sloppy: false,
@@ -167,7 +168,7 @@ export class SimulatedCluster {
     return all[Math.floor(random.float() * all.length)] as string;
   }
 
-  /** Returns the id of a random node. */
+  /** Returns the id of a random node, which may be down. Spares are never chosen. */
   anyNode(random: { float(): number }): string {
     return this.ids[Math.floor(random.float() * this.ids.length)] as string;
   }

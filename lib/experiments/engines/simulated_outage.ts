@@ -1,6 +1,6 @@
 /**
- * Simulated clusters in which nodes fail. The mechanisms that handle failures are on, and the
- * failure detector has time to notice failed nodes before anything is measured.
+ * Simulated clusters in which nodes fail. Gossip and hinted handoff are on. An experiment waits for
+ * `NOTICED_MS` if the failure detector is to notice the failed nodes before anything is measured.
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { SeededRandom } from "../../random/seeded.ts";

@@ -8,8 +8,8 @@ import { SimulatedCluster } from "./simulated_cluster.ts";
 import { simulateWorkload } from "./simulated_workload.ts";
 
 /**
- * Settings without background work and with long timeouts, so that an operation's latency depends
- * only on its own messages.
+ * Settings without stand-ins, read repair or anti-entropy, and with long timeouts, so that an
+ * operation's latency depends only on its own messages.
  */
 const CONFIG: Partial<ClusterConfig> = {
   sloppy: false,

@@ -27,8 +27,9 @@ export interface Exposure {
   readonly loadUs: number;
   readonly faultyUs: number;
   /**
-   * Descriptions, for the report, of the faults that are not counted: those that recur, last
-   * through the whole load, or have no known end.
+   * Descriptions, for the report, of what is not counted: `hold` faults, and faults that recur,
+   * last through the whole load, take no time, or have no known end. On real processes, the time
+   * that a node needs to restart is listed too.
    */
   readonly leftOut: readonly string[];
 }

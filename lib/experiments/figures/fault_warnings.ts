@@ -65,9 +65,9 @@ function isOccurrenceOf(fault: HoldFault, felt: HoldFault): boolean {
 }
 
 /**
- * Warns of faults that came too early, too late or too seldom for the load. With `needsRequests`, a
- * fault must begin before the last request, as the clients' figures require. Repairs and losses can
- * also be measured on an idle cluster.
+ * Warns of faults that came too early, too late or too seldom for the load, or were cut short by
+ * its end. With `needsRequests`, a fault must begin before the last request has ended, as the
+ * clients' figures require. Repairs and losses can also be measured on an idle cluster.
  */
 function scheduleWarnings(
   { outcome, idleFromUs }: MeasuredRun,

@@ -70,7 +70,10 @@ interface Losses {
   readonly runsWithLoss: number;
 }
 
-/** The throughput is the number of answers that arrived before `untilUs`, divided by `tookUs`. */
+/**
+ * The throughput is the number of successful answers that arrived before `untilUs`, divided by
+ * `tookUs`.
+ */
 interface ThroughputWindow {
   readonly untilUs: number;
   readonly tookUs: number;

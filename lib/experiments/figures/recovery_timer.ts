@@ -151,9 +151,9 @@ export class RecoveryTimer {
 
   /**
    * Records the result of one poll of the cluster: the obstacle that was found, or null if the
-   * cluster has recovered. After the load, the timer gives up if two request timeouts pass in which
-   * nothing works on the obstacle. `isCopying` returns true while copies are on their way to a
-   * disk.
+   * cluster has recovered. The timer gives up once `convergeWithinMs` has passed. After the load,
+   * it also gives up if two request timeouts pass in which nothing works on the obstacle.
+   * `isCopying` returns true while copies are on their way to a disk.
    */
   recordPoll(atUs: number, obstacle: Obstacle | null, isCopying: () => boolean): void {
     const { config, convergeWithinMs } = this.scenario;

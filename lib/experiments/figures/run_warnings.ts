@@ -131,8 +131,9 @@ function lostWarnings(
 }
 
 /**
- * Warns of empty repair times, mainly of those that the experiment plots or checks. The column
- * `whyEmpty` lists the reasons for all of them.
+ * Warns if a repair time that the experiment plots or checks is empty. Two cases get a warning in
+ * any experiment: the cluster refused a membership change, or the copies were still unequal after
+ * `convergeWithinMs`. The column `whyEmpty` has the reasons for the other empty times.
  */
 function repairWarnings(
   { convergence, recovery }: ScenarioOutcome,

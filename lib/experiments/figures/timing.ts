@@ -42,8 +42,8 @@ export const NOT_TIMED = {
 } satisfies Record<string, Timing>;
 
 /**
- * Returns a sentence for each of `convergeMs` and `recoverMs` that has no value, giving the reason.
- * Each sentence begins with the figure's name.
+ * Returns a sentence for each of `convergeMs` and `recoverMs` that was asked for but has no value,
+ * giving the reason. Each sentence begins with the figure's name.
  */
 export function whyEmpty(convergence: Timing, recovery: Timing): string[] {
   return Object.entries({ convergeMs: convergence, recoverMs: recovery })

@@ -56,7 +56,10 @@ export function readBound(fields: Fields, varied: readonly Varied[]): Bound {
 
 /**
  * Returns a check that passes if the bound holds in every row that it applies to. The check fails
- * if there is no such row.
+ * if there is no such row. A repair that never ended counts as infinitely long.
+ *
+ * The bound is listed as not checked if it holds but some points have no value, or if the lag of
+ * real processes may have distorted the figure.
  */
 export function checkOf(
   bound: Bound,
@@ -112,8 +115,8 @@ export function checkOf(
 }
 
 function lagEffectsOn({ figure, max }: Bound): LagEffect[] {
-  // A bound of no lost writes or no stale reads tests a guarantee, so a slow machine is no excuse
-  // for breaking it.
+  // Any bound on lost writes, and a bound of no stale reads, test a guarantee. A slow machine is no
+  // excuse for breaking it.
   if (figure === "lost" || (figure === "stale" && max === 0)) return [];
   if (figure === "p99" || figure === "p999") return ["tails"];
   return ["operations", "served", "hints", "busiest"].includes(figure) ? ["timeouts"] : ["times"];

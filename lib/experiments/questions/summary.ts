@@ -79,7 +79,8 @@ export function summaryTable({ plots, varied }: Definition, measured: Measured):
 
 /**
  * Returns the report's opening sentence: the lowest and the highest value of the first plotted
- * figure, for each kind of operation.
+ * figure, for each kind of operation. Further sentences follow if that figure hides failed
+ * requests, or if only a part of the load overlapped with a fault.
  */
 export function answerSentence({ plots, varied }: Definition, measured: Measured): string {
   const figure = plottedFigures(plots)[0] as Figure;

@@ -5,8 +5,8 @@
 import type { Cell, Row } from "../experiment.ts";
 
 /**
- * The name of the column that lists a row's unreliable figures: those that rest on fewer than
- * {@link BEYOND_MIN} observations.
+ * The name of the column that lists a row's unreliable figures: those that rest on too few
+ * operations, outages or runs. `figures/evidence.ts` has the rules.
  */
 export const TOO_FEW = "tooFew";
 /** The number of observations that a figure needs, such as operations beyond a percentile. */

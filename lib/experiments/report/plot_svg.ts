@@ -39,7 +39,7 @@ const WIDTH = 720;
  */
 export const NARROW = 360;
 const HEIGHT = 380;
-/** The height of a plot that is narrower than `WIDTH`. */
+/** The height of a plot that is narrower than `WIDTH` and has no facets. */
 const HEIGHT_LOW = 280;
 const FACET_HEIGHT = 230;
 /** The height of each row of facets if there are three or more such rows. */

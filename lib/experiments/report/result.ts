@@ -52,7 +52,8 @@ const environment = z.strictObject({
   /** The shard of the grid that the run covers, as `i/n`, or null if it covers the whole grid. */
   shard: z.string().nullable(),
   /**
-   * How many points are done, and how many the grid has. `done` is lower if the run was stopped.
+   * How many points are done, and how many the whole grid has. `done` is lower if the run was
+   * stopped, or covers only a shard.
    */
   points: z.strictObject({ done: z.int().min(0), total: z.int().min(0) }),
 });
@@ -252,7 +253,10 @@ export function valuesOf({ parameters }: Experiment, result: Result) {
   return { ...Object.fromEntries(defaults), ...result.parameters };
 }
 
-/** Returns the sentences that open the report, or "" if there are none. */
+/**
+ * Returns the sentences that open the report, or "" if there are none. For a run that another
+ * release began, it returns only a sentence that says so.
+ */
 export function answerOf(experiment: Experiment, result: Result): string {
   const { version, points: { done, total } } = result.environment;
   if (version !== RELEASE) {

@@ -182,7 +182,8 @@ export class Load {
 
   /**
    * The measured time, from the start of the first measured operation to the end of the last. In an
-   * open loop, the idle time before the first and after the last counts too.
+   * open loop, idle time can count too: before the first operation if there is no warm-up, and
+   * after the last if the load ended before all operations were sent.
    */
   get elapsedMs(): number {
     return this.lastMs - this.firstMs;
