@@ -99,7 +99,7 @@ export function reopenedConfig(
     );
   }
   const { patienceMs, ...kept } = stored.config;
-  // The default patience depends on the timeout, so a new timeout replaces the stored patience.
+  // The default patience depends on the timeout, so giving a timeout drops the stored patience.
   const patience = options.config?.timeoutMs === undefined ? { patienceMs } : {};
   const config = clusterConfig({ ...kept, ...patience, ...options.config });
   const members = stored.members.map((member, i) => ({ ...member, url: urls[i] ?? member.url }));

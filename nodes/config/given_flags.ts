@@ -1,6 +1,6 @@
 /**
- * Collects the unparsed values of a node's flags from its command line and environment. Each flag
- * has a variable: for `--secret-file` it is `DYNAMO_SECRET_FILE`.
+ * Collects the unparsed values of a node's flags from its command line and environment. A flag's
+ * variable is named after it: for `--secret-file` it is `DYNAMO_SECRET_FILE`.
  */
 import { Command, Option } from "commander";
 import { flagOf } from "../../lib/config/cluster_settings.ts";

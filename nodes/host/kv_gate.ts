@@ -124,8 +124,8 @@ export class KvGate {
   }
 
   /**
-   * Asks the members whose answer is still needed. Resolves when they have all been asked, or as
-   * soon as the node's access is decided.
+   * Asks the members whose answer is still needed. Resolves when each of these calls has been
+   * answered or has failed, or as soon as the node's access is decided.
    */
   async poll(): Promise<void> {
     this.decideAndSave();

@@ -198,8 +198,8 @@ export class NodeService {
   }
 
   /**
-   * This node's entry in the membership. For a node that is not a member, its description from the
-   * start.
+   * This node's entry in the membership. For a node that is not an active member, its description
+   * from the start.
    */
   get self(): Member {
     const { membership } = this.replica;

@@ -128,8 +128,8 @@ export class Readiness {
   }
 
   /**
-   * The problem to report if this node's calls are refused, or if all calls to it since its start
-   * were refused; null otherwise.
+   * The problem to report if this node's calls are refused, or if no peer has reached it since its
+   * start and a peer's call back to it was refused; null otherwise.
    */
   private get refusal(): Unready | null {
     const { contacts: { refusal }, reachability: { wasReached, failures, whyUnreached } } =

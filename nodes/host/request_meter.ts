@@ -114,7 +114,7 @@ export class RequestMeter {
 
 /**
  * Returns the cumulative Prometheus buckets: each upper bound in seconds, with the number of
- * requests up to it. The last bucket counts all requests.
+ * durations up to it. The last bucket counts all durations.
  */
 export function metricBuckets(counts: LatencyCounts): (readonly [leS: number, count: number])[] {
   let total = 0;

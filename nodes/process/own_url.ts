@@ -46,8 +46,8 @@ export async function requireOwnUrl(
 }
 
 /**
- * Waits until the name in `--host` resolves. A new machine or pod can start before DNS knows its
- * name.
+ * Waits until the name in `--host` resolves, if the node has `--join` or `--peers`. A new machine
+ * or pod can start before DNS knows its name.
  */
 export async function untilHostResolves(
   { host, join, peers }: NodeFlags,

@@ -32,7 +32,8 @@ export async function loadTokens(
 }
 
 /**
- * Saves the keys of `tokens` now and after each change. Resolves when the current keys are saved.
+ * Saves the keys of `tokens` now and after each change. Resolves when the first save has ended. A
+ * failed save is only reported to `warn`.
  */
 export function keepKeys(
   store: RecordStore,

@@ -291,8 +291,8 @@ function isOldDirectory(
   disk: DiskMemory,
 ): boolean {
   if (removedData?.includes(disk.dataId) === true) return true;
-  // The membership may not list every directory that the node had, so refuse any former member's
-  // disk.
+  // The membership may not list every directory that the node had. So if the node was removed,
+  // refuse any disk that has belonged to a member.
   return memberStatus === "removed" &&
     (disk.condition !== undefined || member.dataId === disk.dataId);
 }

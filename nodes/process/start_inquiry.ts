@@ -156,8 +156,9 @@ export class StartInquiry {
   }
 
   /**
-   * Asks the node at `--join` for its cluster. If that gives none and the store has no membership,
-   * it asks the peers that the node had with an earlier store.
+   * Asks the node at `--join` for its cluster. If that gives none, and the node has neither
+   * `--initial-config` nor a stored membership, it asks the peers that the node had with an earlier
+   * store.
    */
   private async ask(disk: DiskMemory): Promise<PeerAnswer | undefined> {
     const { flags: { join }, options } = this.runner;

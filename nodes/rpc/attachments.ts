@@ -55,7 +55,7 @@ export function charactersOf({ text, values }: Message): number {
   return values.reduce((sum, value) => sum + value.length, text.length);
 }
 
-/** Returns the size of a message on the wire, in bytes. */
+/** Returns the size of a message's text and attachments in bytes, without their framing. */
 export function bytesOf({ text, values }: Message): number {
   return values.reduce((sum, value) => sum + base64Bytes(value), Buffer.byteLength(text));
 }

@@ -25,7 +25,9 @@ import { refusal } from "../../lib/dynamo/types/errors.ts";
 interface RpcClientOptions {
   readonly initialConfig: InitialClusterConfig;
   readonly boot: Boot;
-  /** Returns the current member with this id, or null if there is none. */
+  /**
+   * Returns the current or former member with this id, or null if no such node was ever a member.
+   */
   readonly memberOf: (id: NodeId) => Member | null;
   readonly secret: string | null;
   /** Certificates to trust in addition to the system's, as PEM text. */
@@ -99,7 +101,8 @@ export class RpcClient implements PeerCaller {
   }
 
   /**
-   * Creates the link to a member at the first call to it. Returns null for a non-member or self.
+   * Creates the link to a peer at the first call to it. Returns null for this node's own id, or for
+   * a node that was never a member.
    */
   private connect(id: NodeId): Peer | null {
     const { memberOf, boot } = this.options;

@@ -9,7 +9,8 @@ export class LineSplitter {
   constructor(private readonly charactersMax: number) {}
 
   /**
-   * Takes a chunk, and returns the non-empty lines that it completes. Throws if one is too long.
+   * Takes a chunk, and returns the non-empty lines that it completes. Throws if a line that spans
+   * chunks is too long.
    */
   take(text: string): string[] {
     let end = text.indexOf("\n");

@@ -2,11 +2,12 @@
  * The messages between nodes: JSON-RPC 2.0 (https://www.jsonrpc.org/specification) over `POST
  * /rpc`, with support for batches.
  *
- * Every request and reply has an *envelope*: the protocol version, the cluster, the sender and the
+ * Requests and replies have an *envelope*: the protocol version, the cluster, the sender and the
  * sender's incarnation. With it, a node detects that another cluster is using a peer's port, or
  * that a peer has another version. A stream sends the envelope once in each direction, in the
  * headers of its request and response. A single call has it in its params, and a single reply in
- * its result or in its error's data.
+ * its result or in its error's data. A few methods, such as `ping` and `identify`, can be called
+ * without it.
  *
  * In a stream, large values travel as attachments next to the JSON (`attachments.ts`).
  */
@@ -32,7 +33,10 @@ export const JSON_LINES = "application/jsonl";
 /** The HTTP header that carries the envelope of an RPC stream, as JSON. */
 export const ENVELOPE_HEADER = "dynamo-envelope";
 
-/** The most calls in a JSON-RPC batch that a server accepts. Nodes themselves send fewer. */
+/**
+ * The most calls in a JSON-RPC batch that a server accepts. Nodes themselves send each call as a
+ * line of its own.
+ */
 export const BATCH_CALLS_LIMIT = 1_024;
 /** The limit on one message. It fits the JSON of a record with the most siblings allowed. */
 export const RPC_BYTES_MAX = 80 * 1_048_576;

@@ -25,7 +25,10 @@ interface OneShotCallOptions {
   readonly secret: string | null;
   /** Certificates to trust in addition to the system's, as PEM text. */
   readonly ca?: string | undefined;
-  /** A fixed time limit for the whole call, for a caller that can do without the answer. */
+  /**
+   * A fixed time limit for the whole call, for a caller that can do without the answer. Such a call
+   * does not continue in the background.
+   */
   readonly timeoutMs?: number;
   /** The time limit for each step, if it should differ from {@link STEP_MS}. */
   readonly stepMs?: number;

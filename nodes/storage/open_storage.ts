@@ -36,8 +36,8 @@ const noAssignedId: AssignedId = () => Promise.resolve(null);
 
 export interface OpenStorageOptions {
   /**
-   * The path of a file, or the `https://…` URL of a KV Connect service. A file's directory is
-   * created if it is missing.
+   * The path of a file, the `https://…` URL of a KV Connect service, or `:memory:`. A file's
+   * directory is created if it is missing.
    */
   readonly location: string;
   /** The id of the store's node. A new store takes the data id that was assigned to this node. */
@@ -78,8 +78,9 @@ export interface OpenStorageOptions {
 
 /**
  * Opens the store and increases its incarnation. Throws {@link StorageError}: `in-use` if another
- * process has the store open, otherwise `cannot-open`. A damaged file is set aside and reported; that
- * is not an error, unless `onDamage` throws one. A file of format 1 is migrated.
+ * process has the store open, a code such as `full` or `io` if the disk fails a write of the
+ * opening, and otherwise `cannot-open`. A damaged file is set aside and reported; that is not an
+ * error, unless `onDamage` throws one. A file of format 1 is migrated.
  */
 export async function openStorage(options: OpenStorageOptions): Promise<RecordStore> {
   const { location, cacheBytesMax = CACHE_BYTES_MAX } = options;

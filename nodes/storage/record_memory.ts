@@ -89,7 +89,10 @@ export class RecordMemory {
     this.#large = sizedCache(Math.min(bytesMax / 2, LARGE_BYTES_MAX));
   }
 
-  /** The bytes of memory that the cached pages and the cached large records take. */
+  /**
+   * The bytes of memory that the cached pages take, plus the stored size of the cached large
+   * records.
+   */
   get bytes(): number {
     return this.log.cacheBytes + this.#large.calculatedSize;
   }

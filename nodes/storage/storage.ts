@@ -104,8 +104,8 @@ export interface RecordStore {
   loadFromMemory(key: string, position: Position): StoredRecord | null | undefined;
 
   /**
-   * Returns the approximate length of the record's JSON, without disk access; 0 if there is no
-   * record.
+   * Returns the approximate size of the stored record in bytes, without disk access; 0 if there is
+   * no record.
    */
   sizeOf(key: string, position: Position): number;
 
@@ -217,7 +217,7 @@ export interface StorageStats {
   readonly keys: number;
   /** The total size of all records in the database, in bytes. */
   readonly recordBytes: number;
-  /** Size of the store's files; null for a remote store. */
+  /** The size of the store's files in bytes; null for a store that is remote or in memory. */
   readonly bytesOnDisk: number | null;
   /** The number of records that are known to be unreadable. */
   readonly unreadable: number;
@@ -268,7 +268,10 @@ export type StorageReport =
 type StorageErrorCode =
   /** The record is damaged: neither present nor absent. */
   | "unreadable"
-  /** The disk is full. Nothing was stored; later stores may succeed. */
+  /**
+   * The disk is full, or the store is at its limit of records and the key is new. Nothing was
+   * stored; later stores may succeed.
+   */
   | "full"
   /** The file is read-only, or was deleted or replaced. Nothing was stored. */
   | "read-only"

@@ -11,7 +11,8 @@ import { operatingSystem } from "./operating_system.ts";
 const LISTENING = "0A";
 
 /**
- * Describes the process that listens on a port, as in "pid 4711 (deno cli/node.ts)", or is null.
+ * Describes the process that listens on a port, as in "pid 4711 (deno cli/node.ts)". Returns null
+ * if no such process is found.
  */
 export async function holderOf(port: number): Promise<string | null> {
   const { processTable } = operatingSystem();

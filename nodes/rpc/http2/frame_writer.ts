@@ -126,7 +126,10 @@ export class FrameWriter {
     return at;
   }
 
-  /** Returns the body's next DATA frame, or null if nothing is queued or the windows are full. */
+  /**
+   * Returns the body's next DATA frame, or null if there is nothing to send or a flow-control
+   * window is used up.
+   */
   private nextOfBody(): Frame | null {
     const [piece] = this.body;
     if (piece === undefined) {

@@ -60,8 +60,8 @@ interface Commit {
 
 interface CommitOptions {
   /**
-   * If set, the commit is made even without changes, and compacts at least this many bytes of the
-   * log.
+   * If set, the commit is made even without changes, and compacts about this many bytes of the log,
+   * as far as it has room. It may compact more if compaction is due.
    */
   readonly compactedBytes?: number | undefined;
   /**

@@ -47,7 +47,10 @@ export class Batch {
   readonly sets = new Map<Address, readonly ChunkSet[]>();
   /** The targets of the hints that this batch adds, by the record's address. */
   readonly hinted = new Map<Address, readonly NodeId[]>();
-  /** If set, the batch is committed even without changes, and compacts this many bytes of the log. */
+  /**
+   * If set, the batch is committed even without changes, and compacts about this many bytes of the
+   * log, as far as the commit has room.
+   */
   compactedBytes: number | undefined;
   /**
    * A row to set just before the commit. It does not raise the table's version, and its write may

@@ -32,8 +32,8 @@ export interface Page {
 }
 
 /**
- * The size limit of a page, unless it holds a single larger record. Pages are small, because
- * reading a record from the disk reads its whole page.
+ * The size limit of a page without its copy of the previous page's heads, unless it holds a single
+ * larger record. Pages are small, because reading a record from the disk reads its whole page.
  */
 export const PAGE_BYTES = 16_384;
 const SCRATCH_BYTES = INLINE_BYTES_MAX + 2 * PAGE_BYTES;

@@ -113,7 +113,8 @@ function convertMembership(
   { partitioning }: FixedConfig,
 ): MembershipDocument {
   const owned = state.tokens.filter((token): token is Token => token.owner !== null);
-  // Partitions change owners. A drawn token belongs to its member's entry.
+  // With equal partitions, a token changes owners, and stays in the state's `tokens`. With the
+  // other partitionings, each member draws its own tokens, and they move into its entry.
   const areDrawn = partitioning !== "equal-partitions";
   const members = state.members.map(({ member, standing, version, removedData }): MemberEntry => {
     const tokens: Position[] = areDrawn && standing === "member"
