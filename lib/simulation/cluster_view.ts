@@ -62,7 +62,10 @@ export interface Verdict {
    */
   readonly safeToStop: NodeId | null;
   readonly running: readonly NodeId[];
-  /** The highest era that was ever on a disk, or is known to a node whose disk is full. */
+  /**
+   * The highest era that was ever on a disk, or that a running node knows. A node whose disk is
+   * full can know an era that it has not saved.
+   */
   readonly era: number;
 }
 
@@ -84,7 +87,10 @@ export function verdictOn(world: World, turn: number, eraPeak: number): Verdict 
   };
 }
 
-/** Does what `admin accept-loss` does. Returns false if no range is lost or in doubt. */
+/**
+ * Does what `admin accept-loss` does. Returns false if no range is lost or in doubt, or if there is
+ * no view of the cluster.
+ */
 export function acceptLoss(world: World): boolean {
   const owners = world.machines.filter(({ replica }) => {
     const { neverComplete, doubtful } = replica?.recovery ?? {};

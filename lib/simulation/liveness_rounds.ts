@@ -15,8 +15,8 @@ export class LivenessRounds {
   /** The number of liveness rounds that have begun so far. */
   count = 0;
   /**
-   * The time at which the owners of every key were found equal, in virtual µs; null while they are
-   * not.
+   * The end of the last round in virtual µs, if the owners of every key were equal then, and no
+   * hints or other work were left. Otherwise null.
    */
   convergedAt: number | null = null;
   /** The keys whose owners differ at the end of the run. */

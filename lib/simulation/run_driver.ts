@@ -41,8 +41,8 @@ type Phase = "safety" | "healing" | "liveness" | "done";
 const HEALER = -1;
 
 /**
- * The timeouts that healing waits for requests to end. A node remembers a forward for two, and its
- * answer can take one more.
+ * The time that healing gives requests to end, in request timeouts. A node remembers a forward for
+ * two timeouts, and its answer can take one more.
  */
 const SETTLE_TIMEOUTS = 3;
 

@@ -1,5 +1,6 @@
 /**
- * Finds the work that a simulated cluster still has to do. A run ends only when no work is left.
+ * Finds the work that a simulated cluster still has to do. A run goes on until no work is left, or
+ * until its time to converge is over.
  */
 import type { Replica } from "../dynamo/replica.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
@@ -60,7 +61,7 @@ export function hasTimeFor(periodMs: number, scenario: Scenario, node?: string):
   return periodMs + clocksMs(faults) <= scenario.convergeWithinMs / 2;
 }
 
-/** True if anti-entropy is on, so that the owners become equal without reads. */
+/** True if anti-entropy and gossip are on, so that the owners become equal without reads. */
 export function healsItself({ config }: Scenario): boolean {
   return config.antiEntropyIntervalMs > 0 && config.gossipIntervalMs > 0;
 }

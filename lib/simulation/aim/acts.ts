@@ -33,11 +33,11 @@ export interface KeyBehaviour {
   readonly options: RequestOptions;
   readonly writes: readonly Act[];
   /**
-   * The share of the read steps and of the write steps that use the key. Every request repairs its
-   * key, so damage lasts only on a cold key.
+   * The share of the read steps and of the write steps that use the key. The run's first key is
+   * used by all of them. Every request repairs its key, so damage lasts only on a cold key.
    */
   readonly heat: Readonly<Record<"reads" | "writes", number>>;
-  /** True if only the first writes of a run use the key. */
+  /** True if only the run's first write step writes the key. Later steps may still read it. */
   readonly isArchived?: boolean;
 }
 

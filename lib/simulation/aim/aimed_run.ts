@@ -163,8 +163,8 @@ function drawBehaviour(
   const drawWrites = (): Act[] => [
     "put",
     ...(["put-with-context", "update", "delete"] as const).filter(() => chance(random, 0.6)),
-    // Most keys get no deletes without a context, because the checkers cannot know all that such a
-    // delete covers.
+    // Only some keys get deletes without a context, because the checkers cannot know all that such
+    // a delete covers.
     ...chance(random, blindShare) ? ["delete-blind", "delete-blind"] as const : [],
   ];
   const keys = Array.from({ length: isLate ? 16 : pick(random, [6, 12, 24]) }, (_, i) => {

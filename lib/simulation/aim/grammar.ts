@@ -250,8 +250,9 @@ export class Grammar {
   }
 
   /**
-   * Returns the step with a cue that the step `before` is likely to cause. Usually the step is also
-   * aimed at the sender or receiver of that cue.
+   * Returns the step with a cue: often a sign that the step `before` is likely to cause, and
+   * otherwise random signs of background work. Usually the step is also aimed at the sender or
+   * receiver of that cue.
    */
   private cued(step: Draft, before: Draft): Draft {
     const { random } = this;

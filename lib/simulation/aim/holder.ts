@@ -228,7 +228,10 @@ export class Holder {
     this.script.ask(pick(this.random, causes.acts), key, atUs);
   }
 
-  /** Disrupts a node, if the milestone is one that a fault brings about. */
+  /**
+   * Disrupts a node, if the milestone is one that a fault brings about. If a read is held until a
+   * step of reaping, sets the reading node's clock back instead.
+   */
   private disrupt({ what, key, node, peer = node, answer }: Held, until: Milestone): void {
     const { random, script, world: { machines, now, ring } } = this;
     const causes = MILESTONES[until];

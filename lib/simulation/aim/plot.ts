@@ -84,7 +84,9 @@ interface StepAction {
 export interface Draft extends StepAction {
   /** The length of the pause between this step and the next. */
   readonly gap: keyof typeof GAPS_MS;
-  /** The number of steps for which this step lasts, itself included. 0 means only an instant. */
+  /**
+   * The number of steps for which this step lasts, itself included. With 0 it lasts at most 60 ms.
+   */
   readonly lasts: number;
 }
 

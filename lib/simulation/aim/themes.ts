@@ -15,8 +15,8 @@ const SLOW_HINTS = { ...REAPING, sloppy: true, handoffIntervalMs: 4_000 };
  */
 const PATIENT = { timeoutMs: 1_000, patienceMs: 100, reapIntervalMs: 0 };
 /**
- * Settings with strict quorums, which give reads the strongest guarantees, and with no repair but
- * read repair.
+ * Settings with strict quorums, which give reads the strongest guarantees, and without
+ * anti-entropy, which would repair a missing copy before a read notices.
  */
 const STRICT = { ...PATIENT, sloppy: false, antiEntropyIntervalMs: 0 };
 

@@ -51,6 +51,8 @@ export function allRestored(_: RingPoint, evidence: Evidence): Overrun[] {
  * For example, n1, n2 and n3 have a write with W = 2, and n1 and n2 are wiped. Reads may miss the
  * write until the repair. But n3 still has a copy, so the write must be there at the end. A
  * permanent loss is excused only if a fault destroyed the last copy.
+ *
+ * Nothing is excused if the refill of an earlier copy was long overdue: see `isRefillOverdue`.
  */
 export function copiesLost({ key, writes, changes }: RingPoint, evidence: Evidence): Overrun[] {
   const { copies } = evidence.record;

@@ -30,7 +30,10 @@ import { OPERATION_US_MAX } from "../world/disk_operations.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
 import { ZoneLatency } from "../../random/zone_latency.ts";
 
-/** The kinds of faults that leave the network and the running processes undisturbed. */
+/**
+ * The kinds of faults that stop processes, or wipe or slow their disks. They leave the network
+ * undisturbed.
+ */
 export const CALM_FAULTS: readonly FaultKind[] = ["crash", "kill", "restart", "wipe", "disk-slow"];
 /** The kinds of faults that hinder a running node. A sloppy quorum must still accept writes. */
 export const OBSTACLES: readonly FaultKind[] = ["pause", "disk-full"];
@@ -70,7 +73,8 @@ export const alwaysWriteable: Checker = {
 };
 
 /**
- * True if quorums are sloppy and all is fast, so that only stopped processes can make a put fail.
+ * True if quorums are sloppy, the scenario has only `CALM_FAULTS`, and apart from those faults
+ * messages and disks are fast.
  */
 export function isCalm(scenario: Scenario): boolean {
   return scenario.config.sloppy && hasOnly(scenario, CALM_FAULTS) && isFast(scenario);

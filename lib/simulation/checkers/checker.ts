@@ -75,17 +75,20 @@ export interface Evidence {
     readonly count: number;
   }[];
   readonly rules: Versioning;
-  /** Each member's ring at the end. */
+  /** Each running member's ring at the end. */
   readonly rings: readonly Ring[];
-  /** The number of members at the end. */
+  /** The number of running members at the end. */
   readonly members: number;
   /** Each member's data directory at the end, as recorded in the membership. */
   readonly memberData: readonly { readonly node: string; readonly dataId: string }[];
-  /** The indexes of the nodes that have not left and are not removed at the end. */
+  /**
+   * The indexes of the nodes that are not removed at the end. That includes nodes that have left,
+   * and spares that never joined.
+   */
   readonly notRemoved: readonly number[];
   /** The copies that nodes still hold at the end, of keys that they do not own. */
   readonly orphanedReplicas: readonly { readonly node: string; readonly key: string }[];
-  /** Each node's counters at the end. */
+  /** Each running node's counters at the end. */
   readonly stats: readonly { readonly node: string; readonly stats: ReplicaStats }[];
   /** The highest sampled number of requests in flight on any node. */
   readonly requestsInFlightPeak: number;

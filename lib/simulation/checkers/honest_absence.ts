@@ -174,7 +174,8 @@ function hasLostRecord(node: string, read: Operation, evidence: Evidence): boole
 /**
  * True if the node took over the range from an owner whose record of the put was damaged, and so
  * must know of the damage. A transfer brings the record or the mark of its loss, unless the key
- * itself became unreadable (hole 14).
+ * itself became unreadable (hole 14). Always false for sloppy requests, and in a run in which any
+ * disk was swapped.
  */
 function hasInheritedDamage(
   node: string,

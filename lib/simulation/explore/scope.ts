@@ -19,7 +19,7 @@ export interface Scope {
    * state.
    */
   readonly fromMs: number;
-  /** The faults that the search may begin before any event. */
+  /** The faults that the search may inject. From `fromMs` on, it tries each before every event. */
   readonly faults: readonly Fault[];
   /** True if the search also lets calls and their answers arrive twice. */
   readonly duplicates?: boolean;

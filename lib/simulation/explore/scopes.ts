@@ -1,6 +1,7 @@
 /**
  * The scopes of `deno task explore`, each named after a feature whose faults need a rare order of
- * events. Keys are chosen for their owners: with these seeds `b` belongs to n1, n2 and n3.
+ * events. All requests are for the key `b`. The seeds are chosen for its owners, which are n1, n2
+ * and n3 unless a comment in the scope says otherwise.
  */
 import type { ScenarioInput } from "../scenario/scenario.ts";
 import type { ScriptedOperation } from "../workload/workload_plan.ts";
@@ -72,6 +73,7 @@ export const SCOPES: readonly Scope[] = [
     name: "hints-and-leave",
     about: "a write to a node that leaves, while the only owner of the key is down",
     scenario: {
+      // With N = 1, the key `b` belongs to n1 alone.
       nodes: 3,
       seed: 1,
       config: {
@@ -128,6 +130,7 @@ export const SCOPES: readonly Scope[] = [
     name: "fences",
     about: "a delete without a context at a node that gives its range up",
     scenario: {
+      // With four nodes, four partitions and seed 1, the key `b` belongs to n1, n2 and n4.
       nodes: 4,
       seed: 1,
       config: { ...CONFIG, partitions: 4, gossipIntervalMs: 150 },
@@ -145,7 +148,7 @@ export const SCOPES: readonly Scope[] = [
     name: "read-fanout",
     about: "a read asks R replicas while one has missed the write and another gives its range up",
     scenario: {
-      // With four nodes and four partitions, the key `b` belongs to n1, n2 and n4.
+      // With four nodes, four partitions and seed 1, the key `b` belongs to n1, n2 and n4.
       nodes: 4,
       seed: 1,
       config: {
@@ -168,6 +171,7 @@ export const SCOPES: readonly Scope[] = [
     name: "siblings",
     about: "two clients write one key, one of them with a context",
     scenario: {
+      // With four nodes, four partitions and seed 1, the key `b` belongs to n1, n2 and n4.
       nodes: 4,
       seed: 1,
       config: { ...CONFIG, partitions: 4, coordinator: "random" },

@@ -350,8 +350,10 @@ export class FaultDriver {
   }
 
   /**
-   * Prepares a removed node to join again, by giving it back its old disk. Returns false if no
-   * member knows yet that the node was removed, or while another change is still removing it.
+   * Prepares a removed node to join again. A destroyed machine gets its old disk back or, with
+   * `isRebuilt`, an empty disk that has only the membership. Returns false if the node is not known
+   * as removed, if another change is still removing it, or if its old disk is needed and was not
+   * kept.
    */
   private rejoin(world: World, machine: Machine, isRebuilt: boolean): boolean {
     const backup = this.removedDisks.get(machine.index);

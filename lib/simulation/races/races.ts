@@ -24,8 +24,8 @@ export type RaceName = keyof typeof RACES;
 export const RACE_NAMES = Object.keys(RACES) as RaceName[];
 
 /**
- * The default settings of a race: calls wait longer than any hold lasts, and no background repair
- * hides a missing copy.
+ * The default settings of a race: calls wait longer than most holds last, and no anti-entropy hides
+ * a missing copy.
  */
 const PATIENT = {
   sloppy: false,

@@ -51,7 +51,8 @@ export class FaultLog {
    */
   private readonly changedAt = new Map<NodeId, number>();
   /**
-   * Each node's unanswered calls. In these entries, `at` is the time at which the call times out.
+   * Each node's unanswered boot checks, gossip calls and membership notices. In these entries, `at`
+   * is the time at which the call times out.
    */
   private readonly calls = new Map<NodeId, readonly (LogEntry & { id: number })[]>();
 

@@ -26,7 +26,10 @@ export interface Holding {
  * their clocks.
  */
 export interface Descent {
-  /** For each version, the id of the put that wrote it; undefined for a tombstone. */
+  /**
+   * For each version, the id of the put that wrote it. Undefined for a tombstone, and for a value
+   * that no client wrote.
+   */
   readonly writes: readonly (number | undefined)[];
   /** For each version, the first record that had it; undefined if this record is the first. */
   readonly firsts: readonly (Descent | undefined)[];

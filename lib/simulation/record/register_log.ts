@@ -132,7 +132,8 @@ export class RegisterLog {
   }
 
   /**
-   * Returns the changes of the position's register after the time `from`, one for each new epoch.
+   * Returns the changes of the position's register after the time `from`, in the order of their
+   * epochs. A second register for the same epoch is a change too, but has no receiver.
    */
   changesAfter(position: Position, from: number): OwnerChange[] {
     const registers = this.during(position, from, Infinity);

@@ -41,7 +41,7 @@ export class SimulatedDisk {
   state: DiskState | null = null;
   /** The node's last start on this disk; null if no process has used the disk. */
   lastBoot: { readonly incarnation: number; readonly bootNumber: number } | null = null;
-  /** The number of changes that the disk has stored so far. */
+  /** The number of changes that the disk has stored so far. Each start of a process is one. */
   writes = 0;
   /**
    * How often a key's next write had to draw another actor: its record was replaced or removed, or a
@@ -91,7 +91,10 @@ export class SimulatedDisk {
     for (const [node, places] of other.hinted) this.hinted.set(node, places.clone());
   }
 
-  /** Everything that the disk holds, in a form that lets two disks be compared. */
+  /**
+   * The disk's data and health, in a form that lets two disks be compared. Leaves out the last
+   * start and the number of writes.
+   */
   get contents(): readonly unknown[] {
     const { dataId, state, document, records, damaged, hints, condition } = this;
     return [dataId, state, document, records, damaged, hints, condition];

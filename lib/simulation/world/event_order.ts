@@ -24,8 +24,8 @@ interface DeviationPoint {
 
 export type Deviation =
   /**
-   * Delays the next message or disk access until just before the event `until`, or else until after
-   * all requests.
+   * Delays the next message or disk access until just before the event `until`, or else until
+   * healing begins.
    */
   | DeviationPoint & { readonly do: "delay"; readonly until?: string }
   | DeviationPoint & { readonly do: "lose" }

@@ -49,8 +49,8 @@ export interface Arrival {
 export const BACKLOG_MAX = 100_000;
 
 /**
- * The time at which node clocks start, in µs. It is high enough that no fault sets a clock back to
- * before zero.
+ * The time at which node clocks start, in µs. It is high enough that no single fault sets a clock
+ * back to before zero.
  */
 export const CLOCK_START_US = 1_000_000_000;
 
@@ -72,7 +72,10 @@ export class Machine {
   handoffsPeak = 0;
   /** The number of events, other than timers, that this machine's processes have handled. */
   work = 0;
-  /** True if the machine was destroyed with its disk, and so is not started again. */
+  /**
+   * True if the machine was destroyed with its disk. It then stays off, unless its node joins again
+   * or its removal is given up.
+   */
   isGone = false;
   /** The name of the restore that the process is started with, as with the flag `--restored`. */
   restored: string | undefined = undefined;
@@ -186,7 +189,10 @@ export class Machine {
   }
 }
 
-/** Clones a replica, but shares what never changes: the initial configuration and the ring's index. */
+/**
+ * Clones a replica, but shares the objects that are never changed in place: its configurations and
+ * its ring.
+ */
 function cloneReplica(replica: Replica): Replica {
   const shared: object[] = [replica.initialConfig, replica.config, replica.ring];
   return deepClone(replica, new Map(shared.map((each) => [each, each])));

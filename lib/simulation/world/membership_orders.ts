@@ -170,7 +170,7 @@ export class MembershipOrders {
 
   /**
    * Gives up an order. If it was to remove a destroyed machine's node, that node starts again with
-   * an empty disk.
+   * an empty disk, unless it is removed all the same or another order is removing it.
    */
   private drop(world: World, id: number): void {
     const order = this.open.get(id);

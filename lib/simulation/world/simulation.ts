@@ -193,8 +193,8 @@ export class Simulation implements World {
   }
 
   /**
-   * True if no message and no disk access is in progress, so that only timers and wake-ups are
-   * left.
+   * True if no message and no disk access is in progress or held back, so that only timers and
+   * other tasks planned for a certain time are left.
    */
   get isQuiet(): boolean {
     return this.router.network.heldCount + this.faults.holds.taken.size === 0 &&
@@ -215,7 +215,7 @@ export class Simulation implements World {
     return this.router.network.counters;
   }
 
-  /** All scheduled tasks in no particular order, for drawing messages in flight. */
+  /** All scheduled tasks, in no particular order. */
   get waiting(): readonly Task[] {
     return this.queue.waiting();
   }
@@ -339,9 +339,9 @@ export class Simulation implements World {
   }
 
   /**
-   * Schedules the scenario's faults and operations that lie after the time `after`. Each comes
-   * before all other tasks of its moment, so that a run is the same whether the scenario listed it
-   * from the beginning or it was added later.
+   * Schedules the scenario's faults and operations that lie after the time `after`. They come
+   * before all other tasks of their moment except the ends of holds. So a run is the same whether
+   * the scenario listed them from the beginning or they were added later.
    */
   scheduleActs({ faults = [], operations = [] }: Acts, after = -1): void {
     for (const [i, fault] of faults.entries()) this.scheduleFault(fault, i, after);

@@ -23,7 +23,10 @@ export interface Delivery {
   readonly boot: number;
   readonly event: Event;
   readonly route: Route | null;
-  /** The message's id for the tracer; 0 if there was no message. */
+  /**
+   * The message's id for the tracer. It is 0 for a duplicate, and for the report that there is no
+   * route.
+   */
   readonly message: number;
   /**
    * The time after the arrival at which a duplicate of the message follows, in µs; -1 for no

@@ -59,8 +59,8 @@ export interface World {
   /** All scheduled tasks, in no particular order. */
   readonly waiting: readonly Task[];
   /**
-   * True if no message and no disk access is in progress, so that only timers and wake-ups are
-   * left.
+   * True if no message and no disk access is in progress or held back, so that only timers and
+   * other tasks planned for a certain time are left.
    */
   readonly isQuiet: boolean;
   schedule(at: number, task: Task): void;
@@ -82,7 +82,7 @@ export interface World {
   wakeAt(at: number, token: number): void;
   /**
    * Schedules the scenario's faults and operations that lie after the time `after` (virtual µs).
-   * Each comes before all other tasks of its moment.
+   * They come before all other tasks of their moment except the ends of holds.
    */
   scheduleActs(acts: Acts, after?: number): void;
   /** Begins the fault now. */
@@ -182,7 +182,10 @@ export interface Witness {
    * disk.
    */
   diskReplaced?(node: NodeId, diskAt: number | undefined, at: number): void;
-  /** Called when a node has found its disk outdated, and continues with an empty one. */
+  /**
+   * Called when a node has found its disk outdated or removed from the cluster, and continues with
+   * an empty one.
+   */
   setAside?(node: number, at: number): void;
   suspected?(suspicion: Suspicion): void;
   forwarded?(forwarding: Forwarding): void;
