@@ -160,7 +160,8 @@ export class DynamoClient<Given extends "resolve" = never> {
     key: string,
     options?: GetOptions<Own | null>,
   ): Promise<GetResult<StoredValue>>;
-  // All overloads have the same type parameter, so that one plain function can override or mock them.
+  // All overloads have the same type parameter, so that one plain function can override or mock
+  // them.
   async get(key: string, options: GetOptions = {}): Promise<GetResult<StoredValue>> {
     return await this.read(key, options, this.begin(options));
   }

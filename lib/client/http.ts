@@ -15,7 +15,9 @@ export interface NodeRequest {
   readonly isIdempotent?: boolean;
   /** The time limit for the whole request, including reading the answer's body. */
   readonly timeoutMs: number;
-  /** True for a request that no client call awaits, such as a health probe or a ring refresh. */
+  /**
+   * True for a request that the client makes for itself: a health probe, or a fetch of the ring.
+   */
   readonly isBackground?: boolean;
   /** Aborting this signal cancels the request. */
   readonly signal?: AbortSignal | undefined;

@@ -56,7 +56,7 @@ export class Multiplexer {
   /** Sends a request to `/kv/{key}` like `ClientHost.send`, but in a batch if possible. */
   send(key: string, request: NodeRequest): Promise<CallResult> {
     const { host, node, gathered } = this;
-    // A timeout of NaN is sent alone too, because it would become the whole batch's timeout.
+    // A call whose timeout is NaN goes alone too, or NaN would become the whole batch's timeout.
     const isOver = request.signal?.aborted || !(request.timeoutMs > 0);
     if (isOver || !this.takesBatches || !fitsBatch(request)) return host.send(request);
     return new Promise((resolve) => {

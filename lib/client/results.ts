@@ -2,8 +2,8 @@
  * The outcomes of a client's operations, and how they are read from HTTP answers.
  *
  * A write can end in three ways: acknowledged, certainly without effect, or *indeterminate*. An
- * indeterminate write may become visible later, because some replica may have stored it. A read is ok or
- * failed, because it has no effect.
+ * indeterminate write may become visible later, because some replica may have stored it. A read is
+ * ok or failed, because it has no effect.
  */
 import { bytesOfBase64 } from "./base64.ts";
 import { OCTETS, readable, type Sibling, type StoredValue } from "./values.ts";
@@ -51,8 +51,8 @@ export type GetResult<Read extends Sibling = Sibling> =
   | { readonly outcome: "failed"; readonly error: RequestError };
 
 /**
- * The result of a get with a resolver: whatever is found has a value. `found` is never `"siblings"`.
- * The type keeps that case, so that code which handles it compiles with any client.
+ * The result of a get with a resolver: whatever is found has a value. `found` is never
+ * `"siblings"`. The type keeps that case, so that code which handles it compiles with any client.
  */
 export type ResolvedGetResult =
   | Exclude<GetResult<StoredValue>, { found: "siblings" }>
@@ -93,12 +93,13 @@ export interface RangeLost {
 export interface RequestError {
   /** A description for people to read. Programs should test `code` instead. */
   readonly message: string;
-  /** The HTTP status, or null if no node answered. */
+  /** The HTTP status. Null if no node answered, or if the client itself found the error. */
   readonly status: number | null;
   /**
-   * The error's code: the last part of the node's problem type, such as `quorum-not-met`. The
-   * client itself can also produce `unreachable`, `timed-out`, `aborted`, `invalid` and
-   * `bad-answer`.
+   * The error's code: the last part of the node's problem type, such as `quorum-not-met`. An answer
+   * without a problem type, such as a proxy's, gets a code like `http-502`. The client itself can
+   * also produce `unreachable`, `timed-out`, `aborted`, `invalid` and `bad-answer`, a listing
+   * `in-doubt`, and a set or counter writer `deleted`.
    */
   readonly code: string;
   readonly needed?: number;

@@ -40,7 +40,10 @@ export class NodeSelection {
   private readonly peers = new Map<string, Peer>();
   /** The URLs of the members in the latest ring. Until there is one, the URLs that were given. */
   private members: readonly string[];
-  /** The URLs that the client was given but that the ring does not list. They are asked last. */
+  /**
+   * The URLs that the client was given but that the ring does not list. They come after the
+   * members, unless those have failed or are postponed.
+   */
   private spares: readonly string[] = [];
   private turn: number;
 

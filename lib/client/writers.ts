@@ -23,7 +23,9 @@ type StateResolver = (siblings: readonly Sibling[]) => Value;
 
 /** Merges the siblings of a key that `SetWriter`s write. Throws a `TypeError` for other values. */
 export const resolveSet: StateResolver = resolverOf(OBSERVED_REMOVE_SET);
-/** Merges the siblings of a key that `CounterWriter`s write. Throws a `TypeError` for other values. */
+/**
+ * Merges the siblings of a key that `CounterWriter`s write. Throws a `TypeError` for other values.
+ */
 export const resolveCounter: StateResolver = resolverOf(COUNTER);
 
 /**

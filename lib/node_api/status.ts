@@ -162,7 +162,8 @@ export interface NodeStatus
 }
 
 /**
- * The status fields of all releases. Nested ones are checked loosely, as later ones may add values.
+ * Some status fields that every release has. Nested ones are checked loosely, because later
+ * releases may add values to them.
  */
 const Recognisable = Status.pick({
   id: true,

@@ -75,8 +75,9 @@ export interface Cluster {
   /** Resolves when the node has begun to hand over its data. It shuts down when that is done. */
   leave(id: string): Promise<void>;
   /**
-   * Ends all faults, and resolves when all nodes are up, no data is moving and all replicas are
-   * equal. If ranges are still in doubt by then, `settle` accepts their loss.
+   * Ends all faults except the skewed clocks of processes, and resolves when all nodes are up, no
+   * data is moving and all replicas are equal. If ranges are still in doubt by then, `settle`
+   * accepts their loss. Like `heal`, it stops `fuzz` from drawing more faults.
    */
   settle(): Promise<void>;
   /** Resolves after `ms` of virtual time. */

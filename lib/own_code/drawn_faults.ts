@@ -22,7 +22,9 @@ import type { Processes, ProcessEvent } from "./processes/processes.ts";
 
 /** A drawn fault and its anchor. The fault's `atMs` counts from the time of the anchor. */
 export interface AnchoredFault {
-  /** The anchor's index among the program's requests, or among the events of the fault's process. */
+  /**
+   * The anchor's index among the program's requests, or among the events of the fault's process.
+   */
   readonly anchorIndex: number;
   readonly fault: Fault;
   /** The index of the request at which the fault ends, unless its duration has run out earlier. */

@@ -32,7 +32,10 @@ export interface FuzzOptions<Fixture = undefined> extends Omit<SimulateOptions<F
 export interface FuzzResult {
   /** The number of seeds that were run. */
   readonly seeds: number;
-  /** The number of seeds in which no write was acknowledged. Such a seed tests little. */
+  /**
+   * The number of seeds in which no write of your function was acknowledged. If your function sends
+   * no write, those of `setup` count instead. Such a seed tests little.
+   */
   readonly unproven: number;
   /**
    * The number of seeds in which no fault hit a process or overlapped a request of your function.
@@ -49,6 +52,7 @@ export interface FuzzResult {
 
 /**
  * The error with which `fuzz` rejects: the one that your function threw, with these fields added.
+ * If the store violated a guarantee, it is a new error that names the guarantee.
  */
 export interface FuzzError extends Error {
   readonly seed: number;
@@ -65,8 +69,8 @@ export interface FuzzError extends Error {
 const SEEDS_MAX = 2 ** 32;
 
 /**
- * Runs the function once for each seed, under randomly drawn faults. Rejects with a {@link
- * FuzzError} at the first seed in which the function throws or the store violates a guarantee.
+ * Runs the function once for each seed, under randomly drawn faults. At the first seed in which the
+ * function throws or the store violates a guarantee, rejects with a {@link FuzzError}.
  */
 export function fuzz<Fixture = undefined>(
   options: FuzzOptions<Fixture>,
@@ -113,8 +117,8 @@ export async function fuzzOn(
     return trial;
   };
   const repeat = async (trial: Trial<unknown>): Promise<void> => {
-    // Runs need only repeat with `dynamo-simulator/globals`. Without that import, skip the second
-    // run: a program may be counting its runs.
+    // Only with `dynamo-simulator/globals` can a run be expected to repeat. Without that import,
+    // skip the second run: a program may be counting its runs.
     if (routerOf() === undefined) return;
     const { seed } = trial.scenario;
     const again = await passed(seed);

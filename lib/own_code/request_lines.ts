@@ -34,7 +34,8 @@ export function requestLines(trial: Requests, message: string): string[] {
   const isUnusual = ({ id, outcome, returned }: Operation): boolean =>
     outcome !== "ok" || returned.length > 1 || trial.aborted.has(id);
   const unusualKeys = new Set(operations.filter(isUnusual).map(({ key }) => key));
-  // Each criterion outweighs all later ones together. A failed request has had no effect.
+  // Each criterion outweighs all later ones together. A failed request has had no effect, so only
+  // its key can raise its rank.
   const rankOf = (each: Operation): number => {
     let rank = 0;
     if (message.includes(each.key)) rank += 8;

@@ -64,7 +64,8 @@ export class Sandbox implements AmbientRun {
   readonly realWork: RealWork;
   /**
    * The virtual time in µs until which even a failed run goes on firing timers. Some libraries
-   * reset their state in a timer of 1 ms, and would otherwise leak that state into the next run.
+   * reset their state in an unreferenced timer of 1 ms, and would otherwise leak that state into
+   * the next run.
    */
   resetTimersDueUs = -1;
   private readonly root: SeededRandom;
@@ -184,7 +185,10 @@ export class Sandbox implements AmbientRun {
     return new SimulatedHost(this.live, this.shared, this.root.child(`host ${this.hosts++}`));
   }
 
-  /** Sends a request that came from `fetch` or a socket. All of a sandbox's count as one client. */
+  /**
+   * Sends a request that came from `fetch` or a socket. In the run's history, all such requests of
+   * one sandbox belong to one client.
+   */
   send(request: NodeRequest): Promise<SimulatedAnswer> {
     this.fetchHost ??= this.newClientHost();
     return this.fetchHost.send(request);

@@ -65,8 +65,8 @@ export interface HistoryEntry {
 
 /**
  * Runs the function on a cluster in virtual time, and then checks the store's guarantees. If the
- * function throws, it is run a second time to see whether the seed repeats the failure, and
- * `simulate` rejects with its error.
+ * function throws, `simulate` rejects with its error. Before that, it runs the function a second
+ * time to see whether the seed repeats the failure, unless the run has raced with real work.
  */
 export function simulate<T, Fixture = undefined>(
   scenario: SimulateOptions<Fixture>,

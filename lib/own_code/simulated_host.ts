@@ -1,6 +1,6 @@
 /**
  * Replaces a client's network and clock in a simulated run. Requests go to simulated nodes, which
- * answer exactly as the REST API does.
+ * serve `/kv` as the REST API does. Their only other routes are `/ring`, `/health` and `/ready`.
  */
 import { bytesOfBase64 as decoded } from "../client/base64.ts";
 import type { ClientHost } from "../client/host.ts";

@@ -88,7 +88,8 @@ export async function runTrial<T>(
     }
     returned = { value: await program(cluster, fixture as never) };
   };
-  // The function is chained to a promise inside the sandbox, and begins when the first turn resolves it.
+  // The function is chained to a promise inside the sandbox, and begins when the first turn
+  // resolves that promise.
   let begin!: () => void;
   const start = () =>
     new Promise<void>((resolve) => begin = resolve).then(main).catch((error) =>

@@ -96,7 +96,10 @@ export async function takeTurns(
   }
 }
 
-/** Fires the pending 1 ms timers in which libraries reset their state, even after a failure. */
+/**
+ * Fires the timers that are due by `resetTimersDueUs`, even after a failure, so that libraries can
+ * reset their state.
+ */
 export async function fireResetTimers(sandbox: Sandbox, setting: Setting): Promise<void> {
   const { live, resetTimersDueUs } = sandbox;
   while (live.nextTimerUs <= resetTimersDueUs) {

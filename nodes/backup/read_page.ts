@@ -36,8 +36,8 @@ export async function readPage(
   const { era } = replica.membership;
   const life = `${boot.dataId}.${boot.incarnation}.${boot.bootNumber}`;
   const [markedLife, markedEra, markedCount] = since?.split("~") ?? [];
-  // A mark expires after two eras. Within three, reaping may shorten a clock, which then would not
-  // supersede the versions that the export read earlier.
+  // A mark is valid only in its own era and the next one. Over a longer time, reaping may shorten a
+  // clock, which then would not supersede the versions that the export read earlier.
   const isRecent = markedLife === life && era <= Number(markedEra) + 1;
   const removed = isRecent ? host.removals.since(Number(markedCount)) : null;
   return {

@@ -1,7 +1,7 @@
 /**
  * Warns if the program exits with code 0 in the middle of `simulate` or `fuzz`, which would look
- * like a passed test. A run cannot intercept every exit: `dynamo-simulator/globals` may not be
- * imported, or code outside the run may call `exit`.
+ * like a passed test. With `strict`, the program then fails. A run cannot intercept every exit:
+ * `dynamo-simulator/globals` may not be imported, or code outside the run may call `exit`.
  */
 import { writeSync } from "node:fs";
 import { runInThisContext } from "node:vm";

@@ -7,7 +7,8 @@
  * entries from the future would silently supersede writes that are yet to be made.
  *
  * A token stays valid after the secret has changed: nodes keep the derived keys of earlier secrets,
- * and pass them on to their peers. Those keys verify tokens, and grant nothing else.
+ * up to `KEYS_MAX` in all, and pass them on to their peers. Those keys verify tokens, and grant
+ * nothing else.
  *
  * The token contains the first half of the MD5 of the key that was read. So a context that is sent
  * with another key is refused, instead of overwriting versions that the client has never seen.
@@ -24,7 +25,10 @@ import { validate } from "./guards.ts";
 import { CONTEXT } from "./record_guards.ts";
 import { SIP_BYTES, SipHash } from "./sip_hash.ts";
 
-/** The number of a token's last characters that serve as its ETag. They encode only the seal. */
+/**
+ * The length of the ETag, which is the end of the token that has no `fastest`. These characters
+ * encode only the seal.
+ */
 const TAG_CHARACTERS = 12;
 const KEY_DIGITS = 16;
 const UTF8_BYTES_MAX = 3;

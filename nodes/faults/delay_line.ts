@@ -8,7 +8,7 @@
  */
 import TinyQueue from "tinyqueue";
 
-/** The most messages held at once. Further ones are not delayed, which keeps memory bounded. */
+/** While this many callbacks are held, `after` delays no further ones, which bounds memory. */
 const HELD_MAX = 200_000;
 /** A callback that is due within this time runs at once, as another wake-up would take longer. */
 const NEAR_US = 60;
@@ -46,7 +46,7 @@ export class DelayLine {
   /** `nowUs` returns the current time in microseconds. Tests pass a clock of their own. */
   constructor(private readonly nowUs: () => number = elapsedUs) {}
 
-  /** Starts the worker early. Otherwise the first delay is late by the time that starting it takes. */
+  /** Starts the worker early. Otherwise the first delay is late by the worker's start-up time. */
   start(): void {
     this.worker ??= this.startWorker();
   }

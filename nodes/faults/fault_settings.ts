@@ -34,9 +34,9 @@ export const NO_FAULTS: FaultSettings = {
 };
 
 /**
- * Fills in the defaults, and checks what the request's schema cannot: the names of nodes, the latency
- * and the link faults. `linkEnds` are the nodes that `links` may name: this node and its peers. Throws
- * {@link ConfigError} that names the field, its value and what is allowed.
+ * Fills in the defaults, and checks what the request's schema cannot: the names of nodes, the
+ * latency and the link faults. `linkEnds` are the members that `links` may name: this node and its
+ * peers. Throws a {@link ConfigError} that names the field, its value and what is allowed.
  */
 export function readFaults(
   request: Shape<"FaultRequest">,

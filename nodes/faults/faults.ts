@@ -1,6 +1,6 @@
 /**
- * The faults that a node injects into itself, as set at `/faults`. Only a node that was started with
- * `--allow-faults` has this object.
+ * The faults that a node injects into itself, as set at `/faults`. Only a node that was started
+ * with `--allow-faults` has this object.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InTransit } from "../../lib/faults/link_rules.ts";
@@ -43,7 +43,10 @@ export class Faults {
     return this.current;
   }
 
-  /** True if no fault is set, so messages and disk accesses can skip all checks. */
+  /**
+   * True at the start and after `DELETE /faults`, when messages and disk accesses can skip all
+   * checks. False after any `PUT /faults`, even one that sets no fault.
+   */
   get isNone(): boolean {
     return this.current === NO_FAULTS;
   }
@@ -66,8 +69,8 @@ export class Faults {
 
   /**
    * Replaces all faults. Simple fields such as `drop` are converted to link faults, so that one
-   * mechanism decides on every message. Only `latency` is separate, because its `remote` part
-   * depends on zones, which can change.
+   * mechanism decides on every message. Of the network faults, only `latency` is separate, because
+   * its `remote` part depends on zones, which can change.
    */
   set(settings: FaultSettings): void {
     this.current = settings;

@@ -31,8 +31,8 @@ function callListeners(sandbox: Sandbox, listeners: readonly (() => void)[]): nu
 }
 
 /**
- * Ends the process, and throws. JavaScript cannot be interrupted, but the error at least skips the
- * lines after the call of `exit`.
+ * Ends the process, and throws, up to `THROWS_MAX` times. JavaScript cannot be interrupted, but the
+ * error at least skips the lines after the call of `exit`. Outside a process, the run fails.
  */
 function exit(sandbox: Sandbox, given: unknown): void {
   const code = Number(given ?? currentCode() ?? 0);

@@ -1,5 +1,7 @@
 /**
  * Simulates signals that code in a run sends to its own pid. A real one would end the test runner.
+ * A signal is still sent for real if it is not fatal and nobody in the run listens for it, or if
+ * only code outside the run does.
  */
 import { constants } from "node:os";
 import type { Sandbox } from "../../lib/own_code/sandbox.ts";

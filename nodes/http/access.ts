@@ -2,10 +2,10 @@
  * Decides which web pages may send requests to a node or to the dashboard.
  *
  * DNS rebinding lets another site's page reach a server on loopback under that site's own host
- * name. So the Host header must name this machine, or the host of the node's own URL, which a proxy
- * in front of the node passes on. Pages of other origins can read a node's responses only if
- * `--allow-origin` lists their origin (CORS). Otherwise, browsers hide the responses from the page
- * and do not send its puts.
+ * name. So for such a server, the Host header must name loopback, or the host of the node's own
+ * URL, which a proxy in front of the node passes on. Pages of other origins can read a node's
+ * responses only if `--allow-origin` lists their origin (CORS). Otherwise, browsers hide the
+ * responses from the page and do not send its puts.
  */
 import { problem } from "./problems.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Turns the problems (RFC 9457) of nodes and of the dashboard into responses, and into errors that a
- * handler can throw. `lib/node_api/problem_kinds.ts` has the status and the title of each code.
+ * Turns the problems (RFC 9457) of nodes and of the dashboard into responses, and into errors that
+ * a handler can throw. `lib/node_api/problem_kinds.ts` has the status and the title of each code.
  */
 import type { DynamoError } from "../../lib/dynamo/types/errors.ts";
 import {

@@ -33,7 +33,10 @@ export const BODY_LIMITS: BodyLimits = {
   slowMs: 1_000,
 };
 
-/** A body up to this size is never refused for lack of memory: its connection takes as much. */
+/**
+ * A body whose Content-Length is at most this is not counted, because its connection takes as much
+ * memory. Any other upload asks for room only once it has more bytes than this.
+ */
 const UNCOUNTED_BYTES_MAX = 65_536;
 /** The most bytes of a refused body that are read and discarded, and the longest time for that. */
 const DRAIN_BYTES_MAX = 64 * 1_048_576;
@@ -100,7 +103,10 @@ export class BodyReader {
     this.end(upload, { kind: "read", bytes: joinedBytes(upload.chunks) });
   }
 
-  /** Aborts slow uploads until all incomplete bodies fit. Returns true if `upload` may continue. */
+  /**
+   * Aborts other uploads that are slow, oldest first, until all incomplete bodies fit. Returns true
+   * if they do, so that `upload` may continue.
+   */
   private makeRoomFor(upload: Upload): boolean {
     const fits = () =>
       this.incompleteBytes <= Math.max(this.limits.incompleteBytesMax, upload.bytes);

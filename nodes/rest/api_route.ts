@@ -35,8 +35,8 @@ export interface Route {
    * Who may call the route:
    *
    * - `open`: anybody.
-   * - `clients`: callers with the clients' token, if the node was started with one. Outside `/kv`,
-   *   the cluster's secret is accepted too.
+   * - `clients`: callers with the clients' token, if the node was started with one. Listings and
+   *   `/events` accept the cluster's secret too.
    * - `secret`: callers with the cluster's secret.
    */
   readonly access: "open" | "clients" | "secret";

@@ -105,7 +105,8 @@ export function jsonServer(service: NodeService, host: string): (table: JsonRout
 
 /**
  * Reads a request's JSON body, taking an empty one as `{}`. Throws {@link ConfigError} if it is too
- * large, too complex or not JSON, and {@link ProblemError} if it does not arrive in time.
+ * large, too complex, cut short or not JSON. Throws {@link ProblemError} if it does not arrive in
+ * time, or if the node is short of memory or stopping.
  */
 async function jsonOf(
   request: Request,

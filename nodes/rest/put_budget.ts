@@ -11,9 +11,7 @@
  */
 const BYTES_PER_MS = 2 * 1_048_576 / 1_000;
 const BUDGET_BYTES_MIN = 4 * 1_048_576;
-/**
- * The cap on the bytes being served, and on those queued. A put uses several times its size in RAM.
- */
+/** The cap on a put's budget, and on the bytes queued. A put uses several times its size in RAM. */
 const BYTES_MAX = 64 * 1_048_576;
 /** Values up to this size may exceed the budget by half, so that large ones cannot starve them. */
 const SMALL_BYTES_MAX = 65_536;

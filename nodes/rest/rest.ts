@@ -1,6 +1,7 @@
 /**
- * Serves a node's REST API: dispatches every HTTP request to its route. Requests for keys and peers'
- * calls, which are by far the most frequent, are dispatched directly. Hono routes the others.
+ * Serves a node's REST API: dispatches every HTTP request to its route. Requests for keys and
+ * peers' calls, which are by far the most frequent, are dispatched directly. Hono routes the
+ * others.
  */
 import { Hono } from "hono";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
@@ -57,7 +58,10 @@ export interface Rest {
   readonly routes: readonly ApiRoute[];
   /** Counts the open batches, which keep running after `fetch` has returned their response. */
   readonly batches: Pick<BatchLimiter, "open">;
-  /** Returns the `performance.now()` of the last client request for keys, even a refused one. */
+  /**
+   * Returns the `performance.now()` of the last request to `/kv/{key}` or batch, even a refused
+   * one. Listings do not count.
+   */
   readonly lastClientMs: () => number;
   /** Replaces the accepted credentials, and ends the streams that revoked ones have opened. */
   readonly accept: (accepted: Accepted) => void;
@@ -113,7 +117,7 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
   return { routes, accept, fetch, batches, lastClientMs: () => lastClientMs };
 }
 
-/** Refuses a request after the node has closed its store, as connections may still be open then. */
+/** Refuses a request once the node has begun to close its store. Connections may still be open. */
 function refuseIfClosed({ isClosed }: NodeService): Response | null {
   return isClosed ? problem("not-ready", "the node is stopping") : null;
 }
@@ -181,7 +185,8 @@ function dispatcher(
     if (target.path.startsWith(KV_PREFIX)) return kv(request, target);
     if (target.path === RPC_PATH) return rpc(request, target);
     if (target.path !== LIST_PATH) return serveApp(app, request);
-    // On `/kv`, the cluster's secret allows only listing. A batch needs the clients' token.
+    // On `/kv`, the cluster's secret allows only listing. A batch needs the clients' token, if the
+    // node has one.
     if (request.method !== "GET" && request.method !== "HEAD") return batch(request, target);
     const hasSecret = peers.passes(request.headers.get("authorization"));
     return (hasSecret ? listOrBatch : listForClients)(request, target);
@@ -270,7 +275,8 @@ function createApp(routes: readonly ApiRoute[], peers: BearerCheck): Hono {
   const app = new Hono();
   app.use(measureHead);
   app.get("/", (c) => c.redirect("/docs"));
-  // Check the secret before routing, even for unknown paths, so nobody else learns which exist.
+  // Check the secret before routing, so that below a prefix such as `/debug`, a caller without the
+  // secret gets 401 even for an unknown path or a wrong method.
   for (
     const pattern of new Set(routes.filter(({ access }) => access === "secret").map(patternOf))
   ) {

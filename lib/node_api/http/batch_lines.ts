@@ -60,7 +60,8 @@ const METHODS: readonly unknown[] = ["get", "put", "delete"];
 const FIELDS = ["id", "method", "key", "value", "valueBase64", "contentType", "context"];
 
 /**
- * The limits on a line's JSON. A batch has up to 1,000 lines, so only short ones count as small.
+ * The limits on a line's JSON. Only lines up to 1,024 characters are parsed without a check of
+ * their structure, because a batch has up to 1,000 of them.
  */
 const LINE_FORM: JsonForm = { ...SPARSE_JSON, smallCharactersMax: 1_024, isFlat: true };
 const OPEN_LIST = 0x5b;

@@ -11,7 +11,9 @@ import { answerLine, type Line, type LineReading, type RawLine, readLine } from 
 
 /**
  * A batch starts no further line while its running lines and unread answers have this many bytes.
- * And no batch starts a large line while the running lines of all batches have this many.
+ * And no batch starts a large line while the running lines of all batches have this many, or twice
+ * as many if the line is at most `SMALL_BYTES_MAX`. A node with a low `requestBytesMax` uses a
+ * smaller window.
  */
 const WINDOW_BYTES = 2 * 1_048_576;
 const LARGE_LINE_BYTES_MIN = 4_096;

@@ -1,5 +1,6 @@
 /**
- * Parses a request for a page of keys (`GET /kv`) and builds its answer, for all kinds of nodes.
+ * Parses a request for a page of keys (`GET /kv`) and builds its answer, for real and simulated
+ * nodes.
  */
 import { md5Of, type Position } from "../../dynamo/ring/position.ts";
 import { ZERO } from "../../dynamo/ring/span.ts";

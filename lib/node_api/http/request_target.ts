@@ -1,7 +1,7 @@
 /**
- * Parses the target of a request from the URL as it was sent. Routers decode paths in different ways and
- * accept malformed percent-encoding, so two keys could become one. Therefore keys are decoded here,
- * once and strictly.
+ * Parses the target of a request from the URL as it was sent. Routers decode paths in different
+ * ways and accept malformed percent-encoding, so two keys could become one. Therefore keys are
+ * decoded here, once and strictly.
  */
 import { utf8Length } from "../../dynamo/requests/request_options.ts";
 import { KEY_BYTES_MAX } from "../../dynamo/types/config.ts";

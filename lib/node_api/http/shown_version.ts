@@ -34,8 +34,9 @@ function shownValue(base64: string | null, decoded: Decode): Partial<Shape<"Vers
 
 /**
  * True if the value should be shown as text instead of base64. JSON needs six characters for a
- * control character, so zero bytes are over four times as long as text. A short value stays
- * readable text even if some escapes, such as of quotation marks and line ends, make it longer.
+ * control character, so a value full of NUL bytes is over four times longer as text than in base64.
+ * A short value stays readable text even if some escapes, such as of quotation marks and line ends,
+ * make it longer.
  */
 function isShorterAsText(text: string, bytes: number, base64Characters: number): boolean {
   const escapes = JSON.stringify(text).length - 2 - text.length;

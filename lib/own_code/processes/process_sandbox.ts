@@ -16,7 +16,8 @@ interface Owner {
   readonly name: string;
   readonly faults: FaultSchedule;
   /**
-   * Reports a message. A fault that is scheduled for `atUs` in this call begins before it passes.
+   * Reports a message that is about to pass at `atUs`. If the callee schedules a fault for that
+   * time, the fault begins before the message passes.
    */
   onMessage(message: ProcessMessage, atUs: number): void;
   onExit(code: number): void;

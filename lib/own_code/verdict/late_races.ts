@@ -1,6 +1,7 @@
 /**
  * A run can end while unwrapped real work is still under way. That race shows only when the work
- * finishes, so `simulate` and `fuzz` wait a little before they give their verdict.
+ * finishes, so `simulate` and `fuzz` wait a little before they report a failure, or pass a `strict`
+ * test.
  */
 import { routerOf } from "../../client/ambient.ts";
 import type { Setting } from "../setting.ts";

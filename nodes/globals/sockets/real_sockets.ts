@@ -16,7 +16,7 @@ export function isRealPort({ port }: Address): boolean {
 
 /**
  * Reports that the calling code uses a real socket to `address`. Returns the error to fail the
- * socket with if that is forbidden, and otherwise null.
+ * socket with if `realSockets` forbids that or the code's process has ended, and otherwise null.
  */
 export function refusalOf(address: string): Error | null {
   const sandbox = liveSandbox();

@@ -110,7 +110,7 @@ class Listener {
     });
   }
 
-  /** Connects a client's in-memory socket to this server. Returns false if it is refused. */
+  /** Connects a client's in-memory socket to this server. Returns false if the server is closed. */
   accept(client: MemoryHandle): boolean {
     if (this.#owner === null) return false;
     const owner = this.#owner;

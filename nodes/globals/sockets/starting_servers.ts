@@ -30,7 +30,8 @@ export function mayBeInRun(sandbox: Sandbox, address: Address): boolean {
 
 /**
  * Calls `found` once a server listens at the address, or none can be expected any more. `late`
- * names the processes that were still starting when the wait was given up.
+ * names the processes that were still starting when the wait was given up. It is empty if a real
+ * server, or one that an earlier run left open, has the address.
  */
 export function untilKnown(
   sandbox: Sandbox,
