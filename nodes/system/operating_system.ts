@@ -1,6 +1,6 @@
 /**
- * The differences between Linux, macOS and Windows. Other modules ask this table for a capability,
- * and never for the system's name. So a test can run the code for one system on another.
+ * The differences between Linux, macOS and Windows. A node asks this table for a capability instead
+ * of checking the system's name. So a test can run the code for one system on another.
  */
 
 interface OperatingSystem {
