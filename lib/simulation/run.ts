@@ -1,6 +1,6 @@
 /**
- * One run of a scenario, from the first request to the results of the checkers. It can be executed step
- * by step, cloned at any time, or executed at once.
+ * One run of a scenario, from the first request to the results of the checkers. It can be executed
+ * step by step, cloned at any time, or executed at once.
  */
 import type { Replica } from "../dynamo/replica.ts";
 import { versioning } from "../dynamo/versions/versions.ts";

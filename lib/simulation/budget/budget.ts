@@ -65,7 +65,8 @@ export class Budget {
     };
 
     const position = key === undefined ? finding.position : positionOf(key);
-    // A finding without a key or position is about the entire cluster, so any range that has moved may excuse it.
+    // A finding without a key or position is about the entire cluster, so any range that has moved
+    // may excuse it.
     const positions = position === undefined ? record.registers.starts : [position];
     const excuses = positions.flatMap((each) => this.overrunsAt(each, key)).filter(isExcuse);
     if (excuses.length > 0 || finding.otherwise === undefined) return excuses;
@@ -106,8 +107,8 @@ export class Budget {
       );
       const staleRead = { key, about: kind === "get" ? [id, ...atRisk] : [id], since: startedAt };
       const atOwnNodes = this.excusesOf("quorum-reads", staleRead);
-      // Any node may answer a later read of a write. So an overrun at another node counts too, if it
-      // singles out the operations that it applies to.
+      // Any node may answer a later read of a write. So an overrun at another node counts too, if
+      // it singles out the operations that it applies to.
       const atAnyNode = this.excusesOf("quorum-reads", { ...staleRead, nodes })
         .filter(({ appliesTo }) => appliesTo !== undefined);
       const excuses = [...atOwnNodes, ...atAnyNode];
@@ -120,7 +121,9 @@ export class Budget {
     return beyond;
   }
 
-  /** Returns the overruns of all lines at a position of the ring. `key` is the key there, if any. */
+  /**
+   * Returns the overruns of all lines at a position of the ring. `key` is the key there, if any.
+   */
   private overrunsAt(position: Position, key = ""): NamedOverrun[] {
     const known = this.overruns.get(position);
     if (known !== undefined) return known;
@@ -136,9 +139,9 @@ export class Budget {
 }
 
 /**
- * Returns the periods in which a finding's rule may have broken. A finding about a get is judged only at
- * the times of its operations, because no later fault can explain what the get returned. Any other
- * finding is also judged in its own period.
+ * Returns the periods in which a finding's rule may have broken. A finding about a get is judged
+ * only at the times of its operations, because no later fault can explain what the get returned.
+ * Any other finding is also judged in its own period.
  */
 function involvementsOf(
   finding: Omit<Finding, "message">,
@@ -149,15 +152,21 @@ function involvementsOf(
   return [...operations, { startedAt: since, endedAt: at, acks: nodes, blind: false }];
 }
 
-/** True if the involvement overlaps the overrun in time, and includes the overrun's node if it has one. */
+/**
+ * True if the involvement overlaps the overrun in time, and includes the overrun's node if it has
+ * one.
+ */
 function fallsInto({ from, to = Infinity, node }: Overrun, involvement: Involvement): boolean {
   const { startedAt, endedAt, acks, blind } = involvement;
   const overlaps = from <= endedAt && startedAt < to;
-  // The history does not say which nodes a delete without a context has read, so it may involve any node.
+  // The history does not say which nodes a delete without a context has read, so it may involve any
+  // node.
   return overlaps && (node === undefined || blind || acks.includes(node));
 }
 
-/** Returns the smallest R among the gets and the deletes without a context, or 0 if there are none. */
+/**
+ * Returns the smallest R among the gets and the deletes without a context, or 0 if there are none.
+ */
 function smallestReadQuorum(operations: readonly Operation[]): number {
   const reads = operations.filter(({ kind, blind }) => kind === "get" || blind);
   return reads.length === 0 ? 0 : Math.min(...reads.map(({ options }) => options.r));

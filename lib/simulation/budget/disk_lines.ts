@@ -1,4 +1,6 @@
-/** The lines of the fault budget (`lines.ts`) for disks that are destroyed or get older contents. */
+/**
+ * The lines of the fault budget (`lines.ts`) for disks that are destroyed or get older contents.
+ */
 import { type Evidence, ownersCount } from "../checkers/checker.ts";
 import { isRefillOverdue } from "../checkers/copies.ts";
 import { restoresIn } from "../checkers/snapshots_hold.ts";
@@ -57,7 +59,8 @@ export function allRestored(_: RingPoint, evidence: Evidence): Overrun[] {
 export function copiesLost({ key, writes, changes }: RingPoint, evidence: Evidence): Overrun[] {
   const { copies } = evidence.record;
   const quorumLostAt = (write: Operation): number => {
-    // A range that shrinks to fewer than W owners has fewer than W copies, so losing those is enough.
+    // A range that shrinks to fewer than W owners has fewer than W copies, so losing those is
+    // enough.
     const allOwnersLostAt = changes
       .filter((change) => isShrink(change) && change.at > write.startedAt)
       .map(({ owners, at }) => Math.max(at, copies.copiesLostAt(write, owners.length, owners)));
@@ -102,7 +105,9 @@ export function backupUnnoticed(point: RingPoint, evidence: Evidence): Overrun[]
   ]);
 }
 
-/** Returns the overruns in which reads may miss the writes that an unnoticed rollback has undone. */
+/**
+ * Returns the overruns in which reads may miss the writes that an unnoticed rollback has undone.
+ */
 function staleReadsAfter(
   rollback: LogEntry,
   { changes }: RingPoint,
@@ -130,7 +135,9 @@ function staleReadsAfter(
   });
 }
 
-/** Returns the overruns in which an unnoticed rollback may go without the doubt that it deserves. */
+/**
+ * Returns the overruns in which an unnoticed rollback may go without the doubt that it deserves.
+ */
 function missedDoubtsAfter(rollback: LogEntry, news: News): Overrun[] {
   const { node, at, diskAt: backupAt = at } = rollback;
   const unnoticed = news.unnoticedPeriods(rollback);
@@ -184,8 +191,8 @@ export function reapingForgotten({ key }: RingPoint, { news, record }: Evidence)
     }));
     return [...news.unawarePeriods(rollback, reaping), ...copied];
   });
-  // A node that has left may be admitted again by a member that has not heard of the leave. The other
-  // members may still take the node for gone, and reap without asking what it holds.
+  // A node that has left may be admitted again by a member that has not heard of the leave. The
+  // other members may still take the node for gone, and reap without asking what it holds.
   const afterRejoins = news.absences
     .filter(({ hasLeft, node, peer, from, to }) =>
       hasLeft && !news.membershipFact([{ node, at: from }]).isKnownTo(peer, to)

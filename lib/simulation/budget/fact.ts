@@ -1,6 +1,6 @@
 /**
- * Follows one fact through the log of delivered messages, and works out from when each node must know
- * it. `news.ts` explains why, and defines the facts that the budget asks about.
+ * Follows one fact through the log of delivered messages, and works out from when each node must
+ * know it. `news.ts` explains why, and defines the facts that the budget asks about.
  */
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { usOf } from "../../faults/link_rules.ts";
@@ -38,8 +38,8 @@ export class Fact {
 }
 
 /**
- * Marks a fact as being about the disk of `node`. Peers keep such a fact only in memory at first. They
- * forget it in a restart, unless they have run for `savedAfterMs` since they heard it.
+ * Marks a fact as being about the disk of `node`. Peers keep such a fact only in memory at first.
+ * They forget it in a restart, unless they have run for `savedAfterMs` since they heard it.
  */
 export interface AboutDisk {
   readonly node: NodeId;
@@ -49,7 +49,10 @@ export interface AboutDisk {
 /** Replays the log for one fact, and notes the periods in which each node must know that fact. */
 export class FactReplay {
   private readonly knownDuring = new Map<NodeId, Period[]>();
-  /** For each node, the times since its last start at which it gossiped with a peer that knew the fact. */
+  /**
+   * For each node, the times since its last start at which it gossiped with a peer that knew the
+   * fact.
+   */
   private readonly rounds = new Map<NodeId, number[]>();
   private readonly fact = new Fact((node, since) => {
     const period = this.knownDuring.get(node)?.find(({ to }) => to > since);
@@ -64,7 +67,8 @@ export class FactReplay {
 
   /** Spreads the fact from its sources through these entries of the log. Call it only once. */
   run(sources: readonly Source[], log: readonly LogEntry[]): Fact {
-    // A node passes on only the membership that it has saved, but it answers about disks from memory.
+    // A node passes on only the membership that it has saved, but it answers about disks from
+    // memory.
     const entries = this.aboutDisk === undefined
       ? log.filter((entry) => !isSentDuring(this.saveOutages, entry))
       : log;
@@ -102,8 +106,8 @@ export class FactReplay {
 
   /** Counts a round of gossip for `node` if `peer` knows the fact. */
   private gossip(node: NodeId, peer: NodeId, at: number): void {
-    // For a fact about a disk the rounds are noted even once the node knows it, because they show how
-    // long the node has had to save it.
+    // For a fact about a disk the rounds are noted even once the node knows it, because they show
+    // how long the node has had to save it.
     if (this.aboutDisk === undefined && this.fact.isKnownTo(node, at)) return;
     const rounds = this.rounds.get(node);
     if (rounds === undefined || !this.fact.isKnownTo(peer, at)) return;

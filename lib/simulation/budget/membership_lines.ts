@@ -1,4 +1,6 @@
-/** The lines of the fault budget (`lines.ts`) for changes of owners that a node misses or forgets. */
+/**
+ * The lines of the fault budget (`lines.ts`) for changes of owners that a node misses or forgets.
+ */
 import { isWithin } from "../../dynamo/ring/ownership.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Evidence } from "../checkers/checker.ts";
@@ -107,8 +109,8 @@ export function removedUnaware({ key }: RingPoint, evidence: Evidence): Overrun[
   const { news } = evidence;
   return news.removals.flatMap(({ node, peer: remover = node, from, to }) => {
     /**
-     * True if the operation involved the removed node, and counted no owner that stayed an owner and
-     * a member from the operation's start to the time `until`.
+     * True if the operation involved the removed node, and counted no owner that stayed an owner
+     * and a member from the operation's start to the time `until`.
      */
     const countedNoRemainingOwner = (operation: Operation, until: number): boolean => {
       const { acks, startedAt, endedAt } = operation;
@@ -165,7 +167,8 @@ export function fenceLost({ position, changes }: RingPoint, { news, record }: Ev
   return news.entriesOf("swap").flatMap((swap) => {
     const { node, diskAt: backupAt = 0 } = swap;
     const givenUp = steps.filter(({ at, senders }) => at <= swap.at && senders.includes(node));
-    // The new disk lacks a step that came after its backup, or that an earlier swap had already erased.
+    // The new disk lacks a step that came after its backup, or that an earlier swap had already
+    // erased.
     const forgotten = givenUp.find(({ at }) =>
       at >= backupAt || news.nextTimeOf("swap", node, at) < backupAt
     );
@@ -177,7 +180,8 @@ export function fenceLost({ position, changes }: RingPoint, { news, record }: Ev
       .map((owners) => owners[0] ?? node)
       .filter((id) => news.nextTimeOf("swap", id, forgotten.at) < NEVER);
     // News of the fence keeps the node from serving only if the node and those register writers all
-    // have that news in time. Once the node serves, only the new owners' register is sure to stop it.
+    // have that news in time. Once the node serves, only the new owners' register is sure to stop
+    // it.
     const mustStop = new Fact((_, since) => {
       const isInTime = [node, ...writersWithLostDisk].every((id) =>
         fenceOrMove.isKnownTo(id, since)
@@ -215,7 +219,8 @@ export function leftUnreplaced({ changes }: RingPoint, { news, record }: Evidenc
     const vacancies = Math.max(...changes.map(({ before }) => before.length)) - owners.length;
     const arrival = changes.findLast(({ receiver, at }) => receiver === node && at < from);
     const mayBeMissed = (write: Operation): boolean => {
-      // The leaving owner held the writes that it acknowledged, and those that it took over with the range.
+      // The leaving owner held the writes that it acknowledged, and those that it took over with
+      // the range.
       const heldIfBefore = write.acks.includes(node) ? from : arrival?.at ?? 0;
       return write.startedAt < heldIfBefore &&
         copies.destructionsOf(write).some(({ isUniform, to }) => !isUniform && to > from) &&

@@ -43,12 +43,15 @@ interface Absence extends NodePeriod {
 }
 
 /**
- * The condition on which a node begins to serve after a start. `wait` is the end of its wait for the
- * answers to its boot checks, and `answer` is the first such answer.
+ * The condition on which a node begins to serve after a start. `wait` is the end of its wait for
+ * the answers to its boot checks, and `answer` is the first such answer.
  */
 type ServesAfter = "wait" | "wait-and-answer" | "wait-or-answer";
 
-/** Answers the checkers' questions about starts, swaps and removals, and about who must know of them. */
+/**
+ * Answers the checkers' questions about starts, swaps and removals, and about who must know of
+ * them.
+ */
 export class News {
   /** The swaps that gave a node an older copy of its disk. */
   readonly rollbacks: readonly LogEntry[];
@@ -64,7 +67,9 @@ export class News {
    */
   readonly unnoticedRollbacks: readonly (Period & LogEntry)[];
   private readonly saveOutages: readonly NodePeriod[];
-  /** Caches facts about the membership by their sources, and facts about disks by their rollback. */
+  /**
+   * Caches facts about the membership by their sources, and facts about disks by their rollback.
+   */
   private readonly facts = new Map<LogEntry | string, Fact>();
   private readonly byKind: Map<Kind, LogEntry[]>;
 
@@ -143,7 +148,10 @@ export class News {
     );
   }
 
-  /** Spreads a fact from its sources through the log. `skips` selects the messages that do not carry it. */
+  /**
+   * Spreads a fact from its sources through the log. `skips` selects the messages that do not carry
+   * it.
+   */
   private spread(
     sources: readonly Source[],
     skips: (entry: LogEntry) => boolean,
@@ -171,8 +179,8 @@ export class News {
   }
 
   /**
-   * Returns the time from which the node of `swap` may serve after its start at `startedAt`. Returns
-   * infinity if the node has failed to ask a peer that it must know.
+   * Returns the time from which the node of `swap` may serve after its start at `startedAt`.
+   * Returns infinity if the node has failed to ask a peer that it must know.
    */
   private servesFrom(swap: LogEntry, startedAt: number, servesAfter: ServesAfter): number {
     const { node } = swap;
@@ -243,8 +251,8 @@ export class News {
       if (entry.kind === "notice") return true;
       if (entry.kind === "answer") return entry.node !== node;
       if (entry.kind !== "round") return false;
-      // After the rollback, gossip is about the node's new life, and does not spread the fact between
-      // peers. The node itself can learn the fact only by calling a peer that knows it.
+      // After the rollback, gossip is about the node's new life, and does not spread the fact
+      // between peers. The node itself can learn the fact only by calling a peer that knows it.
       return entry.at < swappedAt ? isSentDuring(unconfirmed, entry) : entry.node !== node;
     };
     const changedSince = (since: number, savedAfterMs: number): Fact => {
@@ -256,8 +264,9 @@ export class News {
     const laterStart = changedSince(restartedAt, 1);
     const laterWrite = changedSince(copiedAt, savedEveryMs + 2 * config.timeoutMs);
 
-    // Peers compare counts, and the backup's own counts rise with each start. So missing writes are sure
-    // to show only in the node's first life after the rollback, and a missing start only in its first two.
+    // Peers compare counts, and the backup's own counts rise with each start. So missing writes are
+    // sure to show only in the node's first life after the rollback, and a missing start only in
+    // its first two.
     const [firstLife, secondLife] = this.livesOf(node, swappedAt);
     const isHeardByEndOf = (fact: Fact, life: Period | undefined): boolean =>
       fact.knownFrom(node, swappedAt) < (life?.to ?? Infinity);
@@ -268,8 +277,8 @@ export class News {
   }
 
   /**
-   * Works out who must know of a node's restart in a cluster without gossip. There, a peer learns nothing
-   * of the node's writes, and learns of a new start only from the node's second boot check.
+   * Works out who must know of a node's restart in a cluster without gossip. There, a peer learns
+   * nothing of the node's writes, and learns of a new start only from the node's second boot check.
    */
   private restartFact(node: NodeId, restartedAt: number, swappedAt: number): Fact {
     const answers = this.entriesOf("answer", node, restartedAt).filter(({ at }) => at < swappedAt);

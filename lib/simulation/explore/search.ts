@@ -2,13 +2,14 @@
  * Explores the orders of events in a small cluster that runs the real protocol core, as Stateright
  * and TLC do with models.
  *
- * The search is bounded by deviations from a default order (delay-bounded scheduling, Emmi, Qadeer and
- * Rakamarić, POPL 2011): first the run without any, then all runs with one, with two, and so on. Most
- * protocol faults need few. An event that takes long is one deviation, however long it takes.
+ * The search is bounded by deviations from a default order (delay-bounded scheduling, Emmi, Qadeer
+ * and Rakamarić, POPL 2011): first the run without any, then all runs with one, with two, and so
+ * on. Most protocol faults need few. An event that takes long is one deviation, however long it
+ * takes.
  *
- * A run ends where it reaches a state that was explored before (`world_print.ts`). Events at different
- * nodes commute, so a late event may arrive only right after another event at its node: anywhere else
- * would give the same state (sleep sets, Godefroid 1996).
+ * A run ends where it reaches a state that was explored before (`world_print.ts`). Events at
+ * different nodes commute, so a late event may arrive only right after another event at its node:
+ * anywhere else would give the same state (sleep sets, Godefroid 1996).
  */
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import { blindDeletes } from "../checkers/blind_deletes.ts";

@@ -164,8 +164,8 @@ export class FaultDriver {
   }
 
   /**
-   * Ends all faults and cancels those to come: links carry messages, processes run, disks work. Records
-   * that were lost or damaged stay so.
+   * Ends all faults and cancels those to come: links carry messages, processes run, disks work.
+   * Records that were lost or damaged stay so.
    */
   heal(world: World): void {
     this.closed = true;

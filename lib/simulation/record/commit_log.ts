@@ -1,6 +1,8 @@
 /** Logs when each write first became durable on each node. */
 
-/** The first commit of a write on one node. The commits of a write form a linked list, newest first. */
+/**
+ * The first commit of a write on one node. The commits of a write form a linked list, newest first.
+ */
 interface Commit {
   readonly node: number;
   readonly at: number;

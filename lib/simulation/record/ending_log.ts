@@ -46,9 +46,10 @@ export class EndingLog {
   }
 
   onSaved(node: NodeId, { state: { era = 0 }, doubts }: MembershipDocument, at: number): void {
-    // A cluster that has lost all its disks counts its eras from 1 again. The numbers of its earlier
-    // eras then say nothing about the time that has passed. A member that stores an era late
-    // looks the same, which makes the rule lenient for the writes that were replaced meanwhile.
+    // A cluster that has lost all its disks counts its eras from 1 again. The numbers of its
+    // earlier eras then say nothing about the time that has passed. A member that stores an era
+    // late looks the same, which makes the rule lenient for the writes that were replaced
+    // meanwhile.
     if (era > 0 && era !== this.eras.get(node) && era < this.eraPeak) {
       for (const [write, last] of this.readableIn) this.readableIn.set(write, Math.min(last, era));
     }

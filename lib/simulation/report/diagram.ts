@@ -1,6 +1,7 @@
 /**
  * A space-time diagram of a short run: a vertical line for each process, with messages between them
- * (Lamport, 1978). This file has the model and renders it as text; `diagram_svg.ts` renders it as SVG.
+ * (Lamport, 1978). This file has the model and renders it as text; `diagram_svg.ts` renders it as
+ * SVG.
  */
 import { CLIENTS } from "../../faults/faults.ts";
 import type { TraceEntry } from "./trace.ts";

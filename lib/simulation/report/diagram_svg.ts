@@ -1,6 +1,6 @@
 /**
- * A space-time diagram as SVG: sloped arrows for messages, crosses for lost messages, marks for client
- * operations and faults. Shapes carry the same information as colours.
+ * A space-time diagram as SVG: sloped arrows for messages, crosses for lost messages, marks for
+ * client operations and faults. Shapes carry the same information as colours.
  */
 import type { Diagram, DiagramMessage, DiagramNote } from "./diagram.ts";
 

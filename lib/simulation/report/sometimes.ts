@@ -1,7 +1,7 @@
 /**
- * "Sometimes" checks: over a set of seeds, each interesting situation must occur. A checker that never
- * saw two siblings has not tested them. Likewise each guard of the core must refuse something. A guard
- * counts once in a run, so its sum is the number of runs that needed it.
+ * "Sometimes" checks: over a set of seeds, each interesting situation must occur. A checker that
+ * never saw two siblings has not tested them. Likewise each guard of the core must refuse
+ * something. A guard counts once in a run, so its sum is the number of runs that needed it.
  */
 import { type Guard, GUARDS } from "../../dynamo/types/guards.ts";
 import type { CheckResult } from "../checkers/mod.ts";

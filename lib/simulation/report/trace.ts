@@ -1,6 +1,6 @@
 /**
- * The trace of a run: messages with their outcome, client operations, and faults. It is plain data, for
- * a trace file (JSON lines), a space-time diagram and the time machine.
+ * The trace of a run: messages with their outcome, client operations, and faults. It is plain data,
+ * for a trace file (JSON lines), a space-time diagram and the time machine.
  */
 import type { Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";

@@ -1,6 +1,6 @@
 /**
- * How much work a simulated node can do. The node takes one step for each event: a request, a reply,
- * an answer of its disk, or a timer. Events wait for their turn in one queue.
+ * How much work a simulated node can do. The node takes one step for each event: a request, a
+ * reply, an answer of its disk, or a timer. Events wait for their turn in one queue.
  */
 import { type DynamoError, refusal } from "../../dynamo/types/errors.ts";
 

@@ -1,8 +1,8 @@
 /**
  * A node's disk: its records, operations and faults.
  *
- * A store is durable once it is completed. An operation that a crash interrupts may be lost, done, or
- * after a power loss torn. A damaged record is reported as unreadable, never as absent.
+ * A store is durable once it is completed. An operation that a crash interrupts may be lost, done,
+ * or after a power loss torn. A damaged record is reported as unreadable, never as absent.
  */
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import { type Position, positionOf } from "../../dynamo/ring/position.ts";
@@ -44,8 +44,8 @@ export class SimulatedDisk {
   /** The number of changes that the disk has stored so far. Each start of a process is one. */
   writes = 0;
   /**
-   * How often a key's next write had to draw another actor: its record was replaced or removed, or a
-   * store failed.
+   * How often a key's next write had to draw another actor: its record was replaced or removed, or
+   * a store failed.
    */
   actorsRenewed = 0;
   /**

@@ -19,7 +19,10 @@ export interface FaultHook {
   replica?(replica: Replica): void;
   /** Returns the event that the replica gets in place of this one, or null to drop the event. */
   event?(world: World, machine: Machine, event: Event): Event | null;
-  /** Changes the effects of one step in place. Returns events that the replica gets next, at the same time. */
+  /**
+   * Changes the effects of one step in place. Returns events that the replica gets next, at the
+   * same time.
+   */
   effects?(machine: Machine, effects: Effect[]): readonly Event[];
   /** Returns the hook for a cloned simulation. A hook that has state must copy that state. */
   clone(): FaultHook;

@@ -1,6 +1,6 @@
 /**
- * One simulated computer: a replica's process, its disk, its clock, and their faults. It is mostly state;
- * `processes.ts` and the fault driver act on it.
+ * One simulated computer: a replica's process, its disk, its clock, and their faults. It is mostly
+ * state; `processes.ts` and the fault driver act on it.
  */
 import { Replica } from "../../dynamo/replica.ts";
 import { type Boot, BOOT_NUMBERS } from "../../dynamo/types/boot.ts";

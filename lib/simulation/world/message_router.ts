@@ -1,6 +1,6 @@
 /**
- * Carries all messages: requests, answers, and reports of failed calls. It routes answers back, handles
- * messages whose receiver is gone, and makes the copies that a faulty network makes.
+ * Carries all messages: requests, answers, and reports of failed calls. It routes answers back,
+ * handles messages whose receiver is gone, and makes the copies that a faulty network makes.
  */
 import { PEER_METHODS } from "../../dynamo/peer_methods.ts";
 import type { AdminReply } from "../../dynamo/types/admin.ts";
@@ -219,7 +219,8 @@ export class MessageRouter {
         world.schedule(world.now + delayUs, packet);
         break;
       case "deliver": {
-        // A client's request is never duplicated, as a node could not tell a copy from a new request.
+        // A client's request is never duplicated, as a node could not tell a copy from a new
+        // request.
         const copyAfterUs = verdict.copyAfterUs ?? -1;
         const isDuplicated = copyAfterUs >= 0 && packet.kind === "delivery" &&
           packet.event.kind !== "client";

@@ -1,7 +1,8 @@
 /**
- * Copies data as a wire or a disk that carries JSON does: the receiver's changes do not reach the sender,
- * and undefined properties are gone. The result is that of `JSON.parse(JSON.stringify(value))`, in a sixth
- * of its time. What JSON would change or drop in silence (a `Map`, `NaN`, a function) is an error instead.
+ * Copies data as a wire or a disk that carries JSON does: the receiver's changes do not reach the
+ * sender, and undefined properties are gone. The result is that of
+ * `JSON.parse(JSON.stringify(value))`, in a sixth of its time. What JSON would change or drop in
+ * silence (a `Map`, `NaN`, a function) is an error instead.
  */
 export function plainCopy<T>(value: T): T;
 export function plainCopy(value: unknown): unknown {

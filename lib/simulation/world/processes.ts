@@ -1,6 +1,6 @@
 /**
- * The processes of a simulated cluster: starts and stops them, schedules the events that arrive, and
- * executes their replicas' effects.
+ * The processes of a simulated cluster: starts and stops them, schedules the events that arrive,
+ * and executes their replicas' effects.
  */
 import type { Effect, EffectSink, Event } from "../../dynamo/types/events.ts";
 import type { Guard } from "../../dynamo/types/guards.ts";

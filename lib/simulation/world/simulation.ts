@@ -1,11 +1,11 @@
 /**
- * A cluster in virtual time: replicas, and a host that executes their effects on simulated networks,
- * disks and clocks.
+ * A cluster in virtual time: replicas, and a host that executes their effects on simulated
+ * networks, disks and clocks.
  *
- * One loop takes the next task from a queue ordered by (at, seq) and executes it. Nothing else makes time
- * pass, so a seed determines a run to the microsecond. The host makes no protocol decisions. Unlike
- * `nodes/` it can fail on demand. Messages, records and requests can be copied through JSON, like on a
- * wire or a disk, because shared references would hide bugs.
+ * One loop takes the next task from a queue ordered by (at, seq) and executes it. Nothing else
+ * makes time pass, so a seed determines a run to the microsecond. The host makes no protocol
+ * decisions. Unlike `nodes/` it can fail on demand. Messages, records and requests can be copied
+ * through JSON, like on a wire or a disk, because shared references would hide bugs.
  *
  * The whole state can be cloned at any time, and the clone reaches the same trace hash.
  */
@@ -328,7 +328,9 @@ export class Simulation implements World {
     return this.machines[index] as Machine;
   }
 
-  /** Sends a client's request to a node. The driver's `answered` gets the outcome with the token. */
+  /**
+   * Sends a client's request to a node. The driver's `answered` gets the outcome with the token.
+   */
   ask(node: number, token: number, request: ClientRequest | ListRequest): void {
     this.router.ask(this.machine(node), token, request);
   }

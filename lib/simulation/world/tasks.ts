@@ -1,6 +1,6 @@
 /**
- * The tasks in a simulation's event queue. A scheduled task is never changed, so clones of a simulation
- * share their tasks.
+ * The tasks in a simulation's event queue. A scheduled task is never changed, so clones of a
+ * simulation share their tasks.
  */
 import type { ClientReply } from "../../dynamo/types/client_messages.ts";
 import type { Event } from "../../dynamo/types/events.ts";

@@ -1,6 +1,6 @@
 /**
- * The interface of the simulated cluster for its parts and its driver: the clock, the machines, and the
- * services that the parts offer each other. `simulation.ts` implements it.
+ * The interface of the simulated cluster for its parts and its driver: the clock, the machines, and
+ * the services that the parts offer each other. `simulation.ts` implements it.
  */
 import type { DownCause } from "../../dynamo/gossip/down_cause.ts";
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
@@ -76,7 +76,9 @@ export interface World {
   machine(index: number): Machine;
   /** Returns the member entry of a founder or spare. */
   memberOf(node: string): Member;
-  /** Sends a client's request to a node. The driver's `answered` gets the outcome with the token. */
+  /**
+   * Sends a client's request to a node. The driver's `answered` gets the outcome with the token.
+   */
   ask(node: number, token: number, request: ClientRequest | ListRequest): void;
   /** Calls the driver's `woken` with the token at that time. */
   wakeAt(at: number, token: number): void;
