@@ -168,9 +168,8 @@ export const AVAILABILITY = defineExperiment({
         const last = end < 0 ? line.at(-1) : line[end - 1];
         return `${last?.failed ?? `fewer than ${line[0]?.failed}`} at ${quorums}`;
       });
-      return `With ${kind} quorums, every put was served with up to this many of ${nodes} nodes down: ${
-        listed(most)
-      }.`;
+      const counts = listed(most);
+      return `With ${kind} quorums, every put was served with up to this many of ${nodes} nodes down: ${counts}.`;
     });
     const failed = byFailed.at(-1)?.failed;
     const gets = rows.filter((row) =>

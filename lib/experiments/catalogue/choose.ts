@@ -268,6 +268,7 @@ function checksOf(
   const isBrief = Math.max(W.mean() + remoteMs, far?.W.mean() ?? 0) < LIVE_MS_MIN / 2;
   const over = slowest.filter(isLongEnough).filter((row) => isOver(numberIn(row, "measured")));
   const [unsure] = over.some((row) => isOver(low(row))) ? [] : over;
+  const tieNote = hasTies ? "; more reads may be fresh, as the model calls a tie stale" : "";
   const whyP99IsUnchecked = (): string => {
     if (p99Ms === "") return "no p99 was asked for";
     if (unsure === undefined) return tooShort;
@@ -319,9 +320,7 @@ function checksOf(
         ? []
         : predicted.filter((row: Row) => row.figure === "fresh"),
       holds: agrees,
-      accepted: `at most 5 points${
-        hasTies ? "; more reads may be fresh, as the model calls a tie stale" : ""
-      }`,
+      accepted: `at most 5 points${tieNote}`,
       reason: isAsked("fresh", question) ? tooShort : "that takes gets and puts",
       isGap: true,
     }),
@@ -354,7 +353,7 @@ function findingOf(rows: readonly Row[]): string {
   const refused = last("refused");
   const kept = last("kept");
   const slowest = [last("getP99Ms"), last("putP99Ms")].filter(Boolean);
-  const p99 = Math.max(...slowest.map((row) => numberIn(row, "measured")));
+  const p99 = formatMs(Math.max(...slowest.map((row) => numberIn(row, "measured"))));
   const engine = refused.engine === "live" ? "On real processes" : "In the simulator";
   const share = refused.measured === 0
     ? "no request"
@@ -362,9 +361,7 @@ function findingOf(rows: readonly Row[]): string {
   const writes = kept === undefined
     ? ""
     : `, and kept ${shown(kept, "measured")} of the acknowledged writes`;
-  return `${engine} and ${refused.when}, the advised cluster had a p99 of ${
-    formatMs(p99)
-  }, gave an error for ${share}${writes}.`;
+  return `${engine} and ${refused.when}, the advised cluster had a p99 of ${p99}, gave an error for ${share}${writes}.`;
 }
 
 /**
@@ -379,12 +376,12 @@ function tableOf(rows: readonly Row[], question: Question): SummaryPart {
   const rate = numberIn(rows[0] as Row, "rate") || LIVE.rate;
   const load = `${plural(rate, "request")} a second` +
     (rate >= question.rate || isLive ? "" : ", scaled down together with the capacity");
-  const withInterval = (row: Row) =>
-    row.measured === null
-      ? "–"
-      : `${shown(row, "measured")} (${shown(row, "low").replace(/ ms|%/, "")} to ${
-        shown(row, "high")
-      })`;
+  const withInterval = (row: Row) => {
+    if (row.measured === null) return "–";
+    const measured = shown(row, "measured");
+    const lowWithoutUnit = shown(row, "low").replace(/ ms|%/, "");
+    return `${measured} (${lowWithoutUnit} to ${shown(row, "high")})`;
+  };
   return {
     title: isLive ? "Predicted, and measured on real processes" : "Predicted, and simulated",
     text: `${plural(clusters, "cluster")} at ${load}, with 99.9% intervals.` +

@@ -100,10 +100,9 @@ export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: numb
   const stepsPerSecond = stepsPerSecondOf(question);
   const zoneOf = zonesOf(shape.nodes, zones);
   const nodes = zoneOf.map((zone, i) => ({ id: `n${i + 1}`, ...zones > 1 && { zone } }));
+  const roundedRate = offered < 10 ? Number(offered.toPrecision(2)) : Math.round(offered);
   const scenario = parseScenario({
-    name: `${nameOf(shape)}, at ${
-      offered < 10 ? Number(offered.toPrecision(2)) : Math.round(offered)
-    } requests a second`,
+    name: `${nameOf(shape)}, at ${roundedRate} requests a second`,
     seed,
     nodes,
     // The default configuration is the base, so that all background work runs as on real nodes.

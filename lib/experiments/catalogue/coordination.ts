@@ -175,13 +175,12 @@ export const COORDINATION = defineExperiment({
       const quick = numberIn(client, figure);
       const published = (kind: string) =>
         numberIn(PUBLISHED.find((row) => row.coordination === kind), figure);
+      const publishedGain = rounded(published("server-driven") / published("client-driven"), 2);
       return checkThat(
         `${LABELS[figure]}: client-driven is faster`,
         quick < slow,
         `${slow} → ${quick} ms${quick === 0 ? "" : `, ${rounded(slow / quick, 3)} times`}`,
-        `faster; published: ${
-          rounded(published("server-driven") / published("client-driven"), 2)
-        } times`,
+        `faster; published: ${publishedGain} times`,
       );
     });
     // Skipping the load balancer makes a client faster whichever node it asks. So also check that

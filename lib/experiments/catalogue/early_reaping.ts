@@ -184,10 +184,9 @@ export const EARLY_REAPING = defineExperiment({
       row.rule === RULES[0] && (1 - numberIn(row, "downFor")) * values.graceMs >= CATCH_UP_MS
     );
     if (inTime.length > 0) {
+      const catchUpSeconds = CATCH_UP_MS / 1_000;
       checks.push(checkAtMost(
-        `by the clock, back ${
-          CATCH_UP_MS / 1_000
-        } s or more before the grace time ends: keys that came back`,
+        `by the clock, back ${catchUpSeconds} s or more before the grace time ends: keys that came back`,
         inTime.reduce((sum, row) => sum + numberIn(row, "cameBack"), 0),
         0,
       ));

@@ -153,12 +153,12 @@ export const ELASTICITY = defineExperiment({
     const largest = under("hot key").filter((row) => !hot.includes(row));
     const names = [...new Set(hot.map(({ hotKey }) => hotKey ?? "none"))].join(", ");
     const unlike = harderSettings(values);
+    const unlikeNames = listed(unlike);
+    const daySeconds = values.dayMs / 1_000;
     const explained = (check: Check) =>
       check.passed || shortDay(values) === "" ? check : {
         ...check,
-        accepted: `${check.accepted}; chance can fail it in a day of only ${
-          values.dayMs / 1_000
-        } s`,
+        accepted: `${check.accepted}; chance can fail it in a day of only ${daySeconds} s`,
       };
     return [
       checkAtMost("acknowledged writes lost", sum(column(rows, "lost")), 0),
@@ -184,9 +184,7 @@ export const ELASTICITY = defineExperiment({
         unlike.length === 0 ? check : {
           name: check.name,
           reason:
-            `its bound is for the default load and nodes, with joins and outages no longer than theirs; this run differs in ${
-              listed(unlike)
-            }`,
+            `its bound is for the default load and nodes, with joins and outages no longer than theirs; this run differs in ${unlikeNames}`,
         }
       ),
     ];
@@ -244,9 +242,8 @@ function harderSettings(values: Values<typeof PARAMETERS>): string[] {
  */
 function shortDay({ dayMs }: Values<typeof PARAMETERS>): string {
   if (dayMs >= PARAMETERS.dayMs.default) return "";
-  return `In a day of only ${
-    dayMs / 1_000
-  } s, the autoscalers see few requests an hour, so chance moves them, and joins take more of the day: try dayMs=${PARAMETERS.dayMs.default}.`;
+  const daySeconds = dayMs / 1_000;
+  return `In a day of only ${daySeconds} s, the autoscalers see few requests an hour, so chance moves them, and joins take more of the day: try dayMs=${PARAMETERS.dayMs.default}.`;
 }
 
 function gains(rows: readonly Row[]): Check[] {
@@ -283,9 +280,8 @@ function answer(rows: readonly Row[], values: Values<typeof PARAMETERS>): string
       : [`${of("nodeHours")} node-hours with ${NAMES[policy]} (${of("slow")}% slow)`];
   });
   if (costs.length === 0) return "No run with the given keys and day is done.";
-  return `A day costs ${listed(costs)}. Slow requests take over ${SLOW_MS} ms or fail. ${
-    shortDay(values)
-  }`.trim();
+  const finding = `A day costs ${listed(costs)}. Slow requests take over ${SLOW_MS} ms or fail.`;
+  return `${finding} ${shortDay(values)}`.trim();
 }
 
 function summary(rows: readonly Row[]): SummaryPart[] {
@@ -344,10 +340,10 @@ function joins(rows: readonly Row[]): SummaryPart {
       "a join, % of the day": joinShare(rows, like),
       ...Object.fromEntries(SCALED.flatMap((policy) => {
         const of = (name: string) => rounded(mean(figures(rows, policy, name, like)), 3);
-        return [[`${policy}: over ${SLOW_MS} ms, %`, of("slow")], [
-          `${policy}: node-hours`,
-          of("nodeHours"),
-        ]];
+        return [
+          [`${policy}: over ${SLOW_MS} ms, %`, of("slow")],
+          [`${policy}: node-hours`, of("nodeHours")],
+        ];
       })),
     })),
   };

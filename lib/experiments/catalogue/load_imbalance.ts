@@ -240,11 +240,9 @@ export const LOAD_IMBALANCE = defineExperiment({
       ? ""
       : ` ${unused}=${values[unused]} had no effect, ` +
         `because the ring ${partitioning} does not use it: set partitioning too.`;
-    return `At low and at high load, the share of the ${nodes} nodes that are more than ${threshold}% off the mean load is ${
-      shares.join("; ")
-    }. The Dynamo paper reports 20% and 10%; here, the ring alone puts ${
-      percentRange(...rows.map((row) => numberIn(row, "ring")))
-    } out of balance.${note}`;
+    const measured = shares.join("; ");
+    const byRing = percentRange(...rows.map((row) => numberIn(row, "ring")));
+    return `At low and at high load, the share of the ${nodes} nodes that are more than ${threshold}% off the mean load is ${measured}. The Dynamo paper reports 20% and 10%; here, the ring alone puts ${byRing} out of balance.${note}`;
   },
   summary(rows, values) {
     const isFitted = values.nodes === 30 && Object.entries(FITTED)

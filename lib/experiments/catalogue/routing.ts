@@ -279,6 +279,7 @@ function answer(rows: readonly Row[]): string {
   );
   const usual = ways.find(({ name }) => name === "node, first, all");
   if (best.tailMs === Infinity) return "No get succeeded. So no way to route can be ranked.";
+  const usualStale = usual?.worst("stale") ?? 0;
   return [
     `In its worst situation, “${best.name}” (who chooses, the rule, the read fan-out) has the shortest 99th percentile of gets: ${best.tailMs} ms, ` +
     `and up to ${best.worst("stale") ?? 0}% of its gets miss the put just before them.`,
@@ -286,9 +287,7 @@ function answer(rows: readonly Row[]): string {
       `${near.map(({ name }) => `“${name}”`).join(", ")}.`,
     usual === undefined || usual.tailMs === Infinity
       ? ""
-      : `The default routing, “${usual.name}”, has ${usual.tailMs} ms and ${
-        usual.worst("stale") ?? 0
-      }%.`,
+      : `The default routing, “${usual.name}”, has ${usual.tailMs} ms and ${usualStale}%.`,
   ].filter((sentence) => sentence !== "").join(" ");
 }
 

@@ -128,9 +128,8 @@ export const SHOPPING_CART = defineExperiment({
     );
     const winners = right.length === 0 ? "no way to merge" : listed(right);
     const losers = costs.length === 0 ? "no item is lost or comes back" : costs.join("; ");
-    return `After a partition, every cart is right with ${winners}. In ${
-      plural(carts, "cart")
-    }, ${losers}.`;
+    const allCarts = plural(carts, "cart");
+    return `After a partition, every cart is right with ${winners}. In ${allCarts}, ${losers}.`;
   },
   claims: {
     "added items lost": null,

@@ -129,9 +129,9 @@ export const TABLE_1 = defineExperiment({
       const slow = others.findLast(({ mean }) => mean !== quick.mean);
       const time = slow === undefined ? at(quick) : `from ${at(quick)} to ${at(slow)}`;
       const failed = own.reduce((sum, row) => sum + numberIn(row, "failed"), 0);
-      return `On average, a ${operation} takes ${time}${operation === "get" ? " (N/R/W)" : ""}${
-        failed > 0 ? `, but ${failed} did not succeed` : ""
-      }.`;
+      const legend = operation === "get" ? " (N/R/W)" : "";
+      const failures = failed > 0 ? `, but ${failed} did not succeed` : "";
+      return `On average, a ${operation} takes ${time}${legend}${failures}.`;
     });
     return [...times, ...stepSentence(rows, values)].join(" ");
   },

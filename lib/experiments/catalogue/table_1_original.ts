@@ -126,10 +126,10 @@ export function stepSentence(rows: readonly Row[], settings: Settings): string[]
   const pairs = pairsOf(rows);
   if (!isComplete(pairs) || !hasOriginalCluster(settings)) return [];
   const means = only("mean", stepsOf(pairs));
+  const ours = both(means, "ours");
+  const original = both(means, "original");
   return [
-    `Waiting for three owners instead of one changes these means by ${
-      both(means, "ours")
-    } ms here, and by ${both(means, "original")} ms in the original Dynamo Simulator.`,
+    `Waiting for three owners instead of one changes these means by ${ours} ms here, and by ${original} ms in the original Dynamo Simulator.`,
   ];
 }
 

@@ -233,9 +233,11 @@ function stalenessOfReads({ operations, causality, stale }: MeasuredRun): ReadSt
  * staleness and availability, and better in one of them.
  */
 export function isOnFront(row: Row, rows: readonly Row[]): boolean {
-  const figures = (
-    of: Row,
-  ) => [numberIn(of, "p99"), numberIn(of, "stale"), -numberIn(of, "served")];
+  const figures = (of: Row) => [
+    numberIn(of, "p99"),
+    numberIn(of, "stale"),
+    -numberIn(of, "served"),
+  ];
   const own = figures(row);
   return !rows.some((other) => {
     const theirs = figures(other);

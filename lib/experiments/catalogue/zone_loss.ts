@@ -220,20 +220,17 @@ function answer(
   { situations, writes }: { readonly situations: readonly string[]; readonly writes: number },
 ): string {
   const settings = settingsOf(rows, writes);
-  const worst = rankedBy(rows.map((row) => ({ ...row, percent: lostPercent(row) })), "percent").at(
-    -1,
-  );
+  const withPercents = rows.map((row) => ({ ...row, percent: lostPercent(row) }));
+  const worst = rankedBy(withPercents, "percent").at(-1);
   if (worst === undefined) {
     return "No write was acknowledged. So this run cannot tell what is lost.";
   }
   const lossless = settings.filter(({ own }) => own.every(({ lost }) => lost === 0));
-  const losing = `${settings.length - lossless.length} of ${
-    plural(settings.length, "setting")
-  } lost acknowledged writes${
-    worst.lost === 0
-      ? ""
-      : `, at worst ${worst.percent}% (“${nameOf(worst)}” in the situation ${worst.situation})`
-  }.`;
+  const losers = `${settings.length - lossless.length} of ${plural(settings.length, "setting")}`;
+  const atWorst = worst.lost === 0
+    ? ""
+    : `, at worst ${worst.percent}% (“${nameOf(worst)}” in the situation ${worst.situation})`;
+  const losing = `${losers} lost acknowledged writes${atWorst}.`;
   // The best setting must have had every write in two zones when it was acknowledged. A write that
   // was in only one zone survived by luck.
   const [best] = lossless.filter(({ own, before, puts }) =>

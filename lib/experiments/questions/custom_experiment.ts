@@ -153,11 +153,8 @@ function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["p
     for (const [name, value] of Object.entries(shown)) add(name, value);
   }
   const listed = (value: Value) => typeof value === "boolean" ? `${value}` : value;
-  return Object.fromEntries(
-    [...found].map((
-      [path, [...all]],
-    ) => [path, all.length > 1 ? all.map(listed) : all[0] as Value]),
-  );
+  const settingOf = (all: Value[]) => all.length > 1 ? all.map(listed) : all[0] as Value;
+  return Object.fromEntries([...found].map(([path, values]) => [path, settingOf([...values])]));
 }
 
 export function concernsOf({ plots, checks }: Definition): Concern[] {

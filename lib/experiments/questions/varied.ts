@@ -136,13 +136,9 @@ export function withValue<T>(
   if (step === undefined) return value as T;
   const at = root ?? (step === "0" ? [] : {});
   if (typeof at !== "object" || (Array.isArray(at) && !(Number(step) <= at.length))) {
-    throw new ScenarioError(
-      `vary.${path}`,
-      `the path of a field, but ${
-        typeof at === "object" ? "the list" : JSON.stringify(at)
-      } has no part ${step}`,
-      path,
-    );
+    const parent = typeof at === "object" ? "the list" : JSON.stringify(at);
+    const expected = `the path of a field, but ${parent} has no part ${step}`;
+    throw new ScenarioError(`vary.${path}`, expected, path);
   }
   const inner = Object.hasOwn(at, step) ? Reflect.get(at, step) : undefined;
   const changed = withValue(inner, { path, steps: rest }, value);

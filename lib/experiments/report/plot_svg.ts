@@ -280,11 +280,10 @@ function standalone(
     // has a label.
     .replace(/ aria-[a-z]+="[^"]*"/g, "")
     .replace(/^<svg/, `<svg y="${top}"`);
-  const note = notes.map((line, i) =>
-    `<text x="${width - 8}" y="${noteY + 18 * i}" text-anchor="end" font-size="12">${
-      escaped(line)
-    }</text>`
-  ).join("");
+  const note = notes.map((line, i) => {
+    const position = `x="${width - 8}" y="${noteY + 18 * i}"`;
+    return `<text ${position} text-anchor="end" font-size="12">${escaped(line)}</text>`;
+  }).join("");
   const foot = footOf(footnotes, top + height, width);
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${foot.bottom}" ` +
     `width="${width}" height="${foot.bottom}" role="img" aria-label="${escaped(spec.title)}" ` +

@@ -40,6 +40,8 @@ export function reportHtml(experiment: Experiment, result: Result): string {
     title,
     body: table(rows, {}) + (text === "" ? "" : `<p class="dim">${escaped(text)}</p>`),
   }));
+  const { reproduces, varies } = experiment;
+  const origin = `Reproduces ${escaped(reproduces)}. Varied: ${escaped(varies)}.`;
   const sections = [
     answer === "" ? "" : `<p class="answer">${escaped(answer)}</p>`,
     notice(result),
@@ -49,9 +51,7 @@ export function reportHtml(experiment: Experiment, result: Result): string {
     otherPlots.length === 0 ? "" : fold("More plots", otherPlots.join("")),
     fold(
       "How to read it",
-      `<p>${escaped(readingOf(experiment, result))}</p><p class="dim">Reproduces ${
-        escaped(experiment.reproduces)
-      }. Varied: ${escaped(experiment.varies)}.</p>`,
+      `<p>${escaped(readingOf(experiment, result))}</p><p class="dim">${origin}</p>`,
     ),
     checks(result),
     published(experiment, result),
@@ -60,9 +60,9 @@ export function reportHtml(experiment: Experiment, result: Result): string {
     parameters(experiment, result),
     provenance(result),
   ];
-  const body = `<p class="dim">Dynamo Simulator · experiment <code>${
-    escaped(experiment.name)
-  }</code> · engine ${result.engine} · <span class="${verdict.kind}">${verdict.text}</span></p>
+  const name = escaped(experiment.name);
+  const body =
+    `<p class="dim">Dynamo Simulator · experiment <code>${name}</code> · engine ${result.engine} · <span class="${verdict.kind}">${verdict.text}</span></p>
 <h1>${escaped(experiment.title)}</h1>
 <p class="question">${escaped(experiment.question)}</p>
 ${sections.filter((part) => part !== "").join("\n")}`;
@@ -129,9 +129,8 @@ function published(experiment: Experiment, { reference, parameters }: Result): s
   const source = `<p class="dim">Source: ${escaped(reference.source)}.</p>`;
   const { comparisons } = reference;
   const body = comparisons.length === 0
-    ? `<p>The published figures are for other parameters.</p>${
+    ? "<p>The published figures are for other parameters.</p>" +
       table(reference.rows, experiment.columns)
-    }`
     : table(publishedRows(experiment, comparisons, parameters), experiment.columns);
   return fold("Published and measured", source + note + body);
 }
@@ -180,22 +179,18 @@ export function table(rows: readonly Row[], abouts: Readonly<Record<string, stri
     typeof (cell ?? 0) === "number" || /^[\d.]+(†| \([\d.]+ to )/.test(`${cell}`);
   const numeric = new Set(names.filter((name) => rows.every((row) => isNumberOrEmpty(row[name]))));
   const kind = (name: string) => numeric.has(name) ? ' class="n"' : "";
-  const head = names.map((name) =>
-    `<th${kind(name)} title="${escaped(abouts[name] ?? "")}">${
-      escaped(columnHead(name, abouts[name]))
-    }</th>`
-  );
+  const head = names.map((name) => {
+    const heading = escaped(columnHead(name, abouts[name]));
+    return `<th${kind(name)} title="${escaped(abouts[name] ?? "")}">${heading}</th>`;
+  });
   const body = rows.slice(0, ROWS_SHOWN_MAX).map((row) =>
     `<tr>${names.map((name) => `<td${kind(name)}>${shown(row[name] ?? null)}</td>`).join("")}</tr>`
   );
   const rest = rows.length > ROWS_SHOWN_MAX
     ? `<p class="dim">${rows.length - ROWS_SHOWN_MAX} more rows are in the CSV.</p>`
     : "";
-  return wrapped(
-    `<table class="figures"><thead><tr>${head.join("")}</tr></thead><tbody>${
-      body.join("")
-    }</tbody></table>`,
-  ) + rest;
+  const content = `<thead><tr>${head.join("")}</tr></thead><tbody>${body.join("")}</tbody>`;
+  return wrapped(`<table class="figures">${content}</table>`) + rest;
 }
 
 function wrapped(table: string): string {

@@ -23,19 +23,17 @@ export function listHtml(reports: readonly ListedReport[]): string {
     const { kind, text } = points.done < points.total
       ? { kind: "bad", text: `${points.done} of ${points.total} points` }
       : verdictOf(result);
+    const question = escaped(experiment.question);
     return `<tr><td><a href="${escaped(path)}">${escaped(experiment.name)}</a></td>` +
       `<td>${engine}</td><td class="${kind}">${text}</td>` +
-      `<td class="n">${formatSeconds(durationMs)}</td><td>${
-        escaped(experiment.question)
-      }</td></tr>`;
+      `<td class="n">${formatSeconds(durationMs)}</td><td>${question}</td></tr>`;
   });
   const head = `<thead><tr><th>experiment</th><th>engine</th><th>checks</th>` +
     `<th class="n">work</th><th>question</th></tr></thead>`;
+  const body = `<tbody>${rows.join("\n")}</tbody>`;
   return reportPage(
     "Experiments",
     `<p class="dim">Dynamo Simulator</p><h1>Experiments</h1>` +
-      `<div class="scroll" tabindex="0"><table>${head}<tbody>${
-        rows.join("\n")
-      }</tbody></table></div>`,
+      `<div class="scroll" tabindex="0"><table>${head}${body}</table></div>`,
   );
 }

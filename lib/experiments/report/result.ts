@@ -341,7 +341,6 @@ export function ownFileName(experiment: string): string {
 export function commandOf({ experiment, definition, engine, seed, given }: RunPlan): string {
   const source = definition === undefined ? experiment : ownFileName(experiment);
   const sets = Object.entries(given).map(([name, text]) => ` --set ${quoted(`${name}=${text}`)}`);
-  return `${commandLine("experiment")} run ${source} --engine ${engine} --seed ${quoted(seed)}${
-    sets.join("")
-  } --out out/${experiment}`;
+  const options = `--engine ${engine} --seed ${quoted(seed)}${sets.join("")}`;
+  return `${commandLine("experiment")} run ${source} ${options} --out out/${experiment}`;
 }

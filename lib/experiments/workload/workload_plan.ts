@@ -38,12 +38,12 @@ export type Tallies = ReadonlyMap<Operation, Tally>;
 export const PUTS_THEN_GETS = "puts-then-gets";
 const AS_THE_WORKLOAD = "as-the-workload";
 
+const YCSB_LIST = YCSB.map(({ name, about }) => `${name} ${about}`).join("; ");
+
 export const WORKLOAD_PARAMETERS = {
   workload: choice([PUTS_THEN_GETS, ...YCSB.map(({ name }) => name)], {
     default: PUTS_THEN_GETS,
-    about: `that of the original simulator, or the operations of a YCSB mix: ${
-      YCSB.map(({ name, about }) => `${name} ${about}`).join("; ")
-    }`,
+    about: `that of the original simulator, or the operations of a YCSB mix: ${YCSB_LIST}`,
   }),
   pattern: choice([AS_THE_WORKLOAD, ...KEY_PATTERNS], {
     default: AS_THE_WORKLOAD,
