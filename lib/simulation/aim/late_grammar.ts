@@ -77,7 +77,7 @@ export class LateGrammar extends Grammar {
   }
 
   /** Draws the theme's disruptions, followed by reads and writes that run into them. */
-  private themeSteps({ disruptions: disruptions, atOnce }: Theme, lasts: number): Draft[] {
+  private themeSteps({ disruptions, atOnce }: Theme, lasts: number): Draft[] {
     const usual = { role: "owner", nodes: 1, gap: "short", lasts } as const;
     return [
       ...this.some([atOnce ?? 1], () => this.oneOf([disruptions]))

@@ -191,9 +191,9 @@ export class News {
     );
     const gone = this.absences.filter(({ from }) => from <= waitEndsAt).map((each) => each.node);
     const founders = nodes.map(({ id }) => id).filter((id) => !gone.includes(id));
-    const asked = this.entriesOf("ask", node, startedAt).filter(({ at }) => at <= waitEndsAt).map((
-      { peer },
-    ) => peer);
+    const asked = this.entriesOf("ask", node, startedAt)
+      .filter(({ at }) => at <= waitEndsAt)
+      .map(({ peer }) => peer);
     // A founder knows the other founders even on an empty disk. If it has not asked them all, its
     // ignorance is its own fault, and is not excused.
     const unasked = founders.filter((id) => id !== node && !asked.includes(id));

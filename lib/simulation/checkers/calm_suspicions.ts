@@ -37,9 +37,8 @@ export const calmSuspicions: Checker = {
     const findings = record.suspicions
       .filter((each) => !wasDisturbed(scenario, each.at) && !isDueToDisk(scenario, each))
       .map(({ node, peer, at }) => ({
-        message: `${
-          nodes[node]
-        } believed at ${at} µs that ${peer} was down, although all processes were running`,
+        message: `${nodes[node]} believed at ${at} µs that ${peer} was down, ` +
+          "although all processes were running",
       }));
     return { examined: nodes.length, findings };
   },

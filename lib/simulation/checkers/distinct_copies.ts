@@ -38,9 +38,8 @@ export const distinctCopies: Checker = {
       // If a removed owner has no successor, nothing waits for the coordinator to hear of the
       // removal. The rule `vacancy` lets the budget treat that case separately.
       const hasVacancy = (during[0] as RangeRegister).owners.length < scenario.config.n;
-      const message = `${labelOf(operation)} ${problem}; the owners were ${
-        during.map(({ epoch, owners }) => `${owners.join(", ")} (epoch ${epoch})`).join(", then ")
-      }`;
+      const lists = during.map(({ epoch, owners }) => `${owners.join(", ")} (epoch ${epoch})`);
+      const message = `${labelOf(operation)} ${problem}; the owners were ${lists.join(", then ")}`;
       findings.push({
         message,
         key,

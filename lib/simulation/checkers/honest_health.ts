@@ -61,9 +61,8 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
   const { at, isHealthy, safeToStop, running } = verdict;
   if (!isHealthy && safeToStop === null) return [];
   const { record: { copies }, scenario: { config: { r, w } } } = evidence;
-  const claim = `at ${at} µs ${
-    isHealthy ? "the cluster was healthy" : `it was safe to stop ${safeToStop}`
-  }`;
+  const answer = isHealthy ? "the cluster was healthy" : `it was safe to stop ${safeToStop}`;
+  const claim = `at ${at} µs ${answer}`;
   const rule = "lost-range" as const;
   const lost = lostRanges(evidence).filter(({ from, to }) => from < at && to > at)
     .map(({ key }) => ({ message: `${claim}, but the range of ${key} was lost`, key, rule }));

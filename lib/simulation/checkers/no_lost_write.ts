@@ -46,14 +46,13 @@ export const noLostWrite: Checker = {
     }
     const stored = storedKeysOf(evidence.scenario.stored);
     const required = new Set(stored.filter((key) => mustSurvive(key, evidence)));
+    const excusedKeys = stored.filter((key) => !required.has(key) && isGone(key, evidence));
+    const { w } = evidence.scenario.config;
     return {
       examined: examined + stored.length,
       findings: findings.concat([...required].flatMap((key) => withoutStored(key, evidence))),
-      storedLosses: stored.filter((key) => !required.has(key) && isGone(key, evidence)).map((
-        key,
-      ) => ({
-        message:
-          `${key}, stored at the start, is lost, which W=${evidence.scenario.config.w} allows`,
+      storedLosses: excusedKeys.map((key) => ({
+        message: `${key}, stored at the start, is lost, which W=${w} allows`,
         key,
       })),
     };

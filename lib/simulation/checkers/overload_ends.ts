@@ -67,13 +67,10 @@ export const overloadEnds: Checker = {
       // The comparison run has no queues. A request that takes half of `patienceMs` there already
       // counts as slow, because ordinary queueing may add the other half.
       if (slow <= slowShare(others.get(start) ?? [], patienceMs / 2) + SLOW_SHARE_MAX) return [];
-      const message =
-        `${percent(slow)} of ${requests.length} requests from ${
-          start * timeoutMs
-        } ms on failed or ` +
-        `took over ${patienceMs} ms, after ${RECOVERY_TIMEOUTS} timeouts at a load of ${
-          percent(level)
-        }`;
+      const startMs = start * timeoutMs;
+      const message = `${percent(slow)} of ${requests.length} requests from ${startMs} ms on ` +
+        `failed or took over ${patienceMs} ms, ` +
+        `after ${RECOVERY_TIMEOUTS} timeouts at a load of ${percent(level)}`;
       return [{ message }];
     });
     return {

@@ -38,9 +38,8 @@ export const uniqueDots: Checker = {
 
 function clashes({ record, nodes }: Evidence): Finding[] {
   return record.clashes.map(({ key, dot, node, first, second }) => ({
-    message: `dot ${dot} of ${key} identifies ${described(first)} and, on ${nodes[node]}, also ${
-      described(second)
-    }`,
+    message: `dot ${dot} of ${key} identifies ${described(first)} and, ` +
+      `on ${nodes[node]}, also ${described(second)}`,
     key,
   }));
 }
@@ -68,12 +67,9 @@ function foreignValues({ record, history, nodes, scenario }: Evidence): Finding[
     const isStored = storedIndexOf(get.key, scenario.stored) >= 0;
     const foreign = get.foreign.filter((value) => !isStored || value !== STORED_VALUE);
     if (others.length === 0 && foreign.length === 0) return [];
-    const what = [...foreign.map(described), ...others.map((id) => `write #${id}`)].join(
-      ", ",
-    );
-    const message = `${
-      labelOf(get)
-    } returned ${what}, but no client had written that under the key`;
+    const what = [...foreign.map(described), ...others.map((id) => `write #${id}`)].join(", ");
+    const message = `${labelOf(get)} returned ${what}, ` +
+      "but no client had written that under the key";
     return [{ message, key: get.key, operations: [get.id, ...others] }];
   });
   return [...stored, ...read];

@@ -96,9 +96,8 @@ export function describeRequest(request: ClientRequest | ListRequest | PeerReque
       return `put ${request.key} = ${describeValue(request.value)}, ` +
         `${describeContext(request.context)}${describeOptions(request)}`;
     case "delete":
-      return `delete ${request.key}, ${describeContext(request.context)}${
-        describeOptions(request)
-      }`;
+      return `delete ${request.key}, ${describeContext(request.context)}` +
+        describeOptions(request);
     case "replica.get":
       return `replica.get ${request.key}${request.standIn === true ? ", as a stand-in" : ""}` +
         (request.purpose === undefined ? "" : ` (${request.purpose})`);
@@ -107,20 +106,21 @@ export function describeRequest(request: ClientRequest | ListRequest | PeerReque
       return `replica.put (${request.purpose}) ${request.key}: ` +
         `${describeSiblings(request.siblings)}${hint}`;
     }
-    case "forward":
-      return `forward ${describeRequestId(request.requestId)}, ${
-        describeRing(request.ringVersion)
-      }: ${describeRequest(request.request)}`;
+    case "forward": {
+      const id = describeRequestId(request.requestId);
+      const ring = describeRing(request.ringVersion);
+      return `forward ${id}, ${ring}: ${describeRequest(request.request)}`;
+    }
     case "boot.check":
       return `boot.check of start ${request.life.incarnation}, ${request.status}`;
     case "gossip.counts":
       return `gossip heartbeats: ${describeHeartbeats(request.counts)}`;
-    case "gossip":
-      return `gossip digest: ${
-        request.digest.map(([id, incarnation, beat]) => describeBeat(id, incarnation, beat)).join(
-          ", ",
-        )
-      }`;
+    case "gossip": {
+      const beats = request.digest.map(([id, incarnation, beat]) =>
+        describeBeat(id, incarnation, beat)
+      );
+      return `gossip digest: ${beats.join(", ")}`;
+    }
     case "gossip.states":
       return `gossip states: ${describeStates(request.states)}`;
     case "membership":
@@ -131,9 +131,8 @@ export function describeRequest(request: ClientRequest | ListRequest | PeerReque
     case "range.fence":
       return `fence the range, epoch ${request.epoch}`;
     case "range.advance":
-      return `advance the register of the range, epoch ${request.epoch}: from ${
-        request.sender ?? "nobody"
-      } to ${request.receiver ?? "nobody"}`;
+      return `advance the register of the range, epoch ${request.epoch}: ` +
+        `from ${request.sender ?? "nobody"} to ${request.receiver ?? "nobody"}`;
     case "range.confirm":
       return "store these registers, so that their ranges can be joined";
     case "orphan.check":
@@ -144,21 +143,19 @@ export function describeRequest(request: ClientRequest | ListRequest | PeerReque
       return `which key is at ${request.position}?`;
     case "reap.ask":
       return `may the tombstones of ${namesOf(request.keys)} go?`;
-    case "reap.mark":
-      return `era ${request.era}` +
-        (request.rounds.length === 0
-          ? ""
-          : `; mark the tombstones of ${wordFor(request.rounds.length, "round")} ${
-            request.rounds.map(describeRound).join(", ")
-          }`);
+    case "reap.mark": {
+      const { era, rounds } = request;
+      if (rounds.length === 0) return `era ${era}`;
+      const names = rounds.map(describeRound).join(", ");
+      return `era ${era}; mark the tombstones of ${wordFor(rounds.length, "round")} ${names}`;
+    }
     case "reap.drop":
       return `drop the tombstones of ${namesOf(request.keys)}`;
-    case "tree.roots":
-      return `tree roots${
-        request.rangesEach === undefined ? "" : ` of ${request.rangesEach} ranges each`
-      }: ${
-        request.roots.map(([range, hash]) => `range ${range} ${describeHash(hash)}`).join(", ")
-      }`;
+    case "tree.roots": {
+      const each = request.rangesEach === undefined ? "" : ` of ${request.rangesEach} ranges each`;
+      const roots = request.roots.map(([range, hash]) => `range ${range} ${describeHash(hash)}`);
+      return `tree roots${each}: ${roots.join(", ")}`;
+    }
     case "tree.children":
       return `tree children of range ${request.range}, level ${request.level}, ` +
         `${wordFor(request.nodes.length, "node")} ${request.nodes.join(" ")}`;
@@ -191,11 +188,9 @@ function heartbeatsIn(counts: CountsText): number[] {
 
 function describeStates(lines: readonly StateLine[]): string {
   if (lines.length === 0) return "none";
-  return lines.map(stateOf).map((state) =>
-    describeBeat(state.id, state.incarnation, state.heartbeat)
-  ).join(
-    ", ",
-  );
+  return lines.map(stateOf)
+    .map(({ id, incarnation, heartbeat }) => describeBeat(id, incarnation, heartbeat))
+    .join(", ");
 }
 
 /** Shortens a hash to its first digits, which are enough to see whether two hashes are equal. */
@@ -278,10 +273,10 @@ function describeKnownReply(reply: ClientReply | ListReply | PeerReply): string 
         : `roots differ: ${wordFor(reply.differing.length, "range")} ${reply.differing.join(", ")}`;
     case "tree":
       return `children: ${reply.children.map(describeChildren).join(" | ")}`;
-    case "keys":
-      return `keys: ${
-        reply.keys.map(([key, hash]) => `${key} ${describeHash(hash)}`).join(", ") || "none"
-      }`;
+    case "keys": {
+      const keys = reply.keys.map(([key, hash]) => `${key} ${describeHash(hash)}`);
+      return `keys: ${keys.join(", ") || "none"}`;
+    }
     case "error": {
       const { code, definite, ringVersion, registers = [] } = reply.error;
       const ring = ringVersion === undefined ? "" : `, ${describeRing(ringVersion)}`;

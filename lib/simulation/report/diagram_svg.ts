@@ -22,17 +22,15 @@ export function renderSvg(diagram: Diagram): string {
   );
   const height = TOP + (scale.size + 1) * ROW;
   const y = (at: number) => TOP + (scale.get(at) ?? 0) * ROW;
+  const bottom = height - ROW / 2;
   const lifelines = diagram.lanes.map((lane, i) =>
     `<text class="lane" x="${laneX(i)}" y="${TOP - 28}">${escape(lane)}</text>` +
-    `<line class="life" x1="${laneX(i)}" y1="${TOP - 18}" x2="${laneX(i)}" y2="${
-      height - ROW / 2
-    }"/>`
+    `<line class="life" x1="${laneX(i)}" y1="${TOP - 18}" x2="${laneX(i)}" y2="${bottom}"/>`
   );
-  const times = [...scale].map(([at, row]) =>
-    `<text class="time" x="${MARGIN}" y="${TOP + row * ROW + 4}">${
-      (at / 1_000).toFixed(3)
-    } ms</text>`
-  );
+  const times = [...scale].map(([at, row]) => {
+    const ms = (at / 1_000).toFixed(3);
+    return `<text class="time" x="${MARGIN}" y="${TOP + row * ROW + 4}">${ms} ms</text>`;
+  });
   const end = Math.max(0, ...scale.keys());
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" aria-labelledby="title">`,
@@ -84,13 +82,13 @@ function drawMessage(message: DiagramMessage, y: (at: number) => number, end: nu
   const cross = lost === null
     ? ""
     : `<path class="cross" d="M${x2 - 4},${y2 - 4} l8,8 m0,-8 l-8,8"/>`;
+  const classes = lost === null ? "message" : "message lost";
+  const label = escape(shortened(text));
+  const labelX = (x1 + x2) / 2 + 6;
+  const labelY = (y1 + y2) / 2 - 4;
   return `<g><title>${escape(details)}</title>` +
-    `<line class="message${
-      lost === null ? "" : " lost"
-    }" x1="${x1}" y1="${y1}" x2="${x2}" y2="${y2}"/>` +
-    `${cross}<text class="text" x="${(x1 + x2) / 2 + 6}" y="${(y1 + y2) / 2 - 4}">${
-      escape(shortened(text))
-    }</text></g>`;
+    `<line class="${classes}" x1="${x1}" y1="${y1}" x2="${x2}" y2="${y2}"/>` +
+    `${cross}<text class="text" x="${labelX}" y="${labelY}">${label}</text></g>`;
 }
 
 function drawNote(note: DiagramNote, y: (at: number) => number, lanes: number): string {

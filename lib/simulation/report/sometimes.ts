@@ -87,9 +87,8 @@ export function sometimesOf(
   // Each boot after the first is a restart. A spare that never joined has no boot at all, so the
   // count is clamped at 0.
   const restarts = simulation.machines.reduce((sum, { boot }) => sum + Math.max(0, boot - 1), 0);
-  const guards = GUARDS.map((
-    name,
-  ) => [`guard ${name}`, simulation.processes.guards.has(name) ? 1 : 0]);
+  const { guards: triggered } = simulation.processes;
+  const guards = GUARDS.map((name) => [`guard ${name}`, triggered.has(name) ? 1 : 0]);
   return {
     "read with siblings": count((each) => each.returned.length > 1),
     "read of nothing": count((each) =>

@@ -193,10 +193,10 @@ function kindOf(world: World, task: Task, nameWake: (token: number) => string): 
       const { event } = task;
       const { id } = world.machine(task.node);
       switch (event.kind) {
-        case "client":
-          return `client>${id} ${event.request.method} ${
-            "key" in event.request ? event.request.key : "*"
-          }`;
+        case "client": {
+          const key = "key" in event.request ? event.request.key : "*";
+          return `client>${id} ${event.request.method} ${key}`;
+        }
         case "peer":
           return `${event.from}>${id} ${event.request.method}`;
         case "reply":
