@@ -49,8 +49,8 @@ export interface Arrival {
 export const BACKLOG_MAX = 100_000;
 
 /**
- * The time at which node clocks start, in µs. It is high enough that no single fault sets a clock
- * back to before zero.
+ * The time at which node clocks start, in µs. It is more than a scenario's faults may shift one
+ * clock in total (`CLOCK_OFFSET_MS_MAX`), so they cannot set a clock back to before zero.
  */
 export const CLOCK_START_US = 1_000_000_000;
 
