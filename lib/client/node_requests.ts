@@ -109,7 +109,8 @@ export async function tryKvAccess(
   const answer = await attemptHttp(fetchFrom, { ...request, method: "GET", url: `${base}/kv/` });
   if (!("response" in answer)) return null;
   const { code, status } = (await readRefusal(answer.response)).error;
-  return status === 401 ? "token" : status === 400 || code === "not-ready" ? "open" : null;
+  if (status === 401) return "token";
+  return status === 400 || code === "not-ready" ? "open" : null;
 }
 
 /** Calls `planAndCommit`, and retries if the membership changed between the plan and its commit. */

@@ -83,11 +83,10 @@ export class RealWork {
       if (this.streak <= STREAK.max) return deliver();
       this.slowedUntilUs = this.live.world.now + STREAK.thenMs * 1_000;
       waiter.after(STREAK.thenMs, deliver);
+      const times = formatCount(STREAK.max);
       this.live.warnings.add(
         "streak",
-        `Seed ${this.live.scenario.seed} has waited ${
-          formatCount(STREAK.max)
-        } times in a row for ` +
+        `Seed ${this.live.scenario.seed} has waited ${times} times in a row for ` +
           `files or other real work, so each further wait takes ${STREAK.thenMs} ms of virtual time. ` +
           "If that is a loop that polls, let it sleep",
       );

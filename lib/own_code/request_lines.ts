@@ -136,9 +136,9 @@ function describeRequest(
   const asked = kind === "put"
     ? `put ${shown(key)} = ${valueOf(id)}${contextFrom === 0 ? " without context" : ""}`
     : `${kind} ${shown(key)}${kind === "list" ? "*" : ""}`;
+  const pagesNote = operation.listed?.next ? " (more pages follow)" : "";
   const found = kind === "list"
-    ? shown(operation.listed?.keys.join(", ") || "no key") +
-      (operation.listed?.next ? " (more pages follow)" : "")
+    ? shown(operation.listed?.keys.join(", ") || "no key") + pagesNote
     : returned.map(valueOf).join(" and ") || "absent";
   const abortNote = aborted.has(id) ? ", but the caller had aborted" : "";
   const answer = (isWrite(operation) ? "ok" : found) + abortNote;

@@ -148,9 +148,8 @@ export function requireWithin(
     return Object.assign(error, { stack: String(error) });
   };
   if (live.isIdle && !live.hasDeadlines) {
-    const at = `Your function waits for ever: at ${
-      formatSpan(live.world.now / US_PER_MS)
-    } it has not ended, `;
+    const time = formatSpan(live.world.now / US_PER_MS);
+    const at = `Your function waits for ever: at ${time} it has not ended, `;
     throw errorOf(
       routerOf() === undefined
         ? `${at}but no request and no cluster.sleep is open. Look for a promise that nothing resolves. ` +

@@ -30,11 +30,10 @@ function isDispatchedUnload(): boolean {
 function onExit(): void {
   if (Number((IS_DENO ? Deno : nodeProcess).exitCode) || isDispatchedUnload()) return;
   const calls = [...underWay];
+  const name = calls[0]?.name;
   writeSync(
     2,
-    `dynamo-simulator: This program exits before ${
-      calls[0]?.name
-    } has ended, so that test has not ` +
+    `dynamo-simulator: This program exits before ${name} has ended, so that test has not ` +
       'passed. Await it. If your application calls exit, import "dynamo-simulator/globals" first, ' +
       "and create the application in cluster.process\n",
   );

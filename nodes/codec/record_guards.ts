@@ -81,7 +81,9 @@ function isBase64(given: string): boolean {
  * Validates long base64 by decoding it: 2 ms for 1 MiB, where the regular expression takes 34 ms.
  */
 function isDecodable(base64: string): boolean {
-  const padding = base64.endsWith("==") ? 2 : base64.endsWith("=") ? 1 : 0;
+  let padding = 0;
+  if (base64.endsWith("==")) padding = 2;
+  else if (base64.endsWith("=")) padding = 1;
   try {
     // Compare the length too, because the decoder skips white space instead of refusing it.
     return decodedValue(base64).length === base64.length / 4 * 3 - padding;

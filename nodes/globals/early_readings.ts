@@ -133,11 +133,10 @@ function isStopwatch(outside: Reading, inRun: Reading): boolean {
  * delay of years, and Node.js treats such a delay as 1 ms.
  */
 export function warnOfOverflow({ live }: Sandbox, ms: number): void {
+  const days = Math.round(ms / 86_400_000);
   live.warnings.add(
     "backwards",
-    `Seed ${live.scenario.seed} has set a timer of ${
-      Math.round(ms / 86_400_000)
-    } days, which overflows ` +
+    `Seed ${live.scenario.seed} has set a timer of ${days} days, which overflows ` +
       "and fires at once. A run begins on 1 January 2025, so time runs backwards for an object that " +
       `was made before it. ${ADVICE}`,
   );

@@ -56,10 +56,9 @@ function showTrees(leavesOf: string, service: NodeService): Shape<"Trees"> | Res
     throw new ConfigError("antiEntropyIntervalMs is 0, so this node keeps no trees");
   }
   if (!/^(\d{1,6}(,\d{1,6})*)?$/.test(leavesOf)) {
+    const shown = leavesOf.slice(0, 60);
     throw new TargetError(
-      `leavesOf must be numbers of ranges, such as 3,17: current value is '${
-        leavesOf.slice(0, 60)
-      }'`,
+      `leavesOf must be numbers of ranges, such as 3,17: current value is '${shown}'`,
     );
   }
   const { trees, ring: { grid } } = replica;

@@ -152,14 +152,13 @@ function descriptionRoutes(
 
 function rpcRoutes(service: NodeService): RouteTable {
   const refusal = (description: string) => ({ description, schema: "RpcRefusal" }) as const;
+  const peerMethods = METHOD_NAMES.join(", ");
   return {
     "POST /rpc": {
       access: "secret",
       summary: "JSON-RPC 2.0 between nodes",
       description:
-        `Methods: ping, initial-config, identify, call-back, ${
-          METHOD_NAMES.join(", ")
-        }. All but the first four ` +
+        `Methods: ping, initial-config, identify, call-back, ${peerMethods}. All but the first four ` +
         "need an envelope. A body is one call or a batch; peers send one call on each line, as " +
         'application/jsonl. Try `{"jsonrpc":"2.0","id":1,"method":"ping","params":{}}`.',
       body: {

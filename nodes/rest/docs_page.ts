@@ -84,37 +84,27 @@ export function docsBody(document: ApiDocument, source: string): string {
     })
   );
   const { title, description } = document.info;
+  const link = `<a href="${escape(source)}">openapi.json</a>`;
   return `<h1>${escape(title)}</h1>
-<p>${marked(description ?? "")} The same for programs: <a href="${
-    escape(source)
-  }">openapi.json</a>.</p>
+<p>${marked(description ?? "")} The same for programs: ${link}.</p>
 ${operations.join("\n")}`;
 }
 
 function renderOperation(url: string, verb: string, path: string, operation: Operation): string {
   const { summary, description, parameters = [], responses = {} } = operation;
+  const parameterRows = parameters.map((each) => [
+    `<code>${escape(each.name)}</code>`,
+    escape(each.in),
+    marked(each.description ?? each.schema?.description ?? ""),
+  ]);
+  const answerRows = Object.entries(responses)
+    .map(([status, response]) => [escape(status), marked(response.description ?? "")]);
   return `<section>
 <h2>${escape(summary ?? path)} <code><span class="verb">${verb}</span> ${escape(path)}</code></h2>
 ${description === undefined ? "" : `<p>${marked(description)}</p>`}
 <pre>${escape(curlLine(url, verb, path, operation))}</pre>
-${
-    table(
-      ["Parameter", "In", "Meaning"],
-      parameters.map((each) => [
-        `<code>${escape(each.name)}</code>`,
-        escape(each.in),
-        marked(each.description ?? each.schema?.description ?? ""),
-      ]),
-    )
-  }
-${
-    table(
-      ["Answer", "Meaning"],
-      Object.entries(responses).map((
-        [status, response],
-      ) => [escape(status), marked(response.description ?? "")]),
-    )
-  }
+${table(["Parameter", "In", "Meaning"], parameterRows)}
+${table(["Answer", "Meaning"], answerRows)}
 </section>`;
 }
 
