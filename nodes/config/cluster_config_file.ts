@@ -173,10 +173,9 @@ export function requireZones(zones: readonly string[] | undefined, nodes: number
 /** Returns the weight, or throws {@link ConfigError} if it is not a number in the allowed range. */
 function requireWeight(weight: unknown): number {
   if (typeof weight === "number" && weight > 0 && weight <= WEIGHT_MAX) return weight;
+  const given = typeof weight === "number" ? weight : JSON.stringify(weight);
   throw new ConfigError(
-    `a weight must be a number above 0, at most ${WEIGHT_MAX}: current value is ${
-      typeof weight === "number" ? weight : JSON.stringify(weight)
-    }`,
+    `a weight must be a number above 0, at most ${WEIGHT_MAX}: current value is ${given}`,
   );
 }
 
@@ -255,10 +254,9 @@ export function parseInitialConfigFile(text: string, path: string): InitialClust
   const requireKeys = (place: string, given: object, known: readonly string[]) => {
     const unknown = Object.keys(given ?? {}).find((key) => !known.includes(key));
     if (unknown === undefined) return;
+    const meant = closest(unknown, [...known]);
     throw new ConfigError(
-      `${path} has the unknown key '${unknown}'${place}: did you mean '${
-        closest(unknown, [...known])
-      }'?`,
+      `${path} has the unknown key '${unknown}'${place}: did you mean '${meant}'?`,
     );
   };
   requireKeys("", json, ["config", "members", "ring"]);
@@ -279,10 +277,9 @@ export function parseInitialConfigFile(text: string, path: string): InitialClust
   }
   for (const [name, value] of Object.entries(json.config)) {
     if (typeof value === typeof defaults[name]) continue;
+    const type = typeof defaults[name];
     throw new ConfigError(
-      `${name} in ${path} must be a ${typeof defaults[name]}: current value is ${
-        JSON.stringify(value)
-      }`,
+      `${name} in ${path} must be a ${type}: current value is ${JSON.stringify(value)}`,
     );
   }
   return withSettings(json);

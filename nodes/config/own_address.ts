@@ -42,16 +42,19 @@ export function ownAddress(flags: AddressFlags, last: Partial<Address>): Address
     if (hasTls) url.protocol = "https:";
     url.port = `${port}`;
   }
-  // If the last host is unknown, only an IP address in the URL is replaced. A name may well resolve
-  // to the new host.
-  const followsHost = last.url === undefined ||
-    (last.host === undefined
-      ? flags.host !== undefined && /^[\d.]+$|^\[/.test(url.hostname)
-      : url.hostname === urlHost(isWildcard(last.host) ? HOST_DEFAULT : last.host));
-  if (followsHost && !isWildcard(host)) url.hostname = urlHost(host);
+  if (followsHost(url, flags, last) && !isWildcard(host)) url.hostname = urlHost(host);
   if (isWildcardUrl(url.href)) url.hostname = HOST_DEFAULT;
   const isSame = last.url !== undefined && url.origin === new URL(last.url).origin;
   return { host, port, hasTls, url: isSame ? last.url : url.origin };
+}
+
+/** True if the host in the node's `url` should change along with the host that it listens on. */
+function followsHost({ hostname }: URL, flags: AddressFlags, last: Partial<Address>): boolean {
+  if (last.url === undefined) return true;
+  // If the last host is unknown, only an IP address in the URL is replaced. A name may well resolve
+  // to the new host.
+  if (last.host === undefined) return flags.host !== undefined && /^[\d.]+$|^\[/.test(hostname);
+  return hostname === urlHost(isWildcard(last.host) ? HOST_DEFAULT : last.host);
 }
 
 /** True if the host means all interfaces. A node can listen there, but cannot be called there. */

@@ -361,9 +361,8 @@ export class Host {
           );
         const cached = keysOf(true);
         const damaged = keysOf(false);
-        const keyless = unreadable.filter(({ key }) => key === null).map(({ position }) =>
-          position
-        );
+        const keyless = unreadable.filter(({ key }) => key === null)
+          .map(({ position }) => position);
         this.deliver({
           kind: "scanned",
           id,

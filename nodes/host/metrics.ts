@@ -366,12 +366,12 @@ function addProcess(registry: Registry): void {
 function histogramsText({ meter, store, config, self }: NodeService): string {
   const common = `cluster="${config.cluster}",node="${self.id}"`;
   const { commitDurations } = store.stats();
+  const labelsOf = (method: string, outcome: string) =>
+    `${common},method="${method}",outcome="${outcome}"`;
   const requests = histogramLines(
     "dynamo_request_duration_seconds",
     "Duration of the requests that clients sent to this node, until they were answered",
-    [...meter.series].map((
-      each,
-    ) => [`${common},method="${each.method}",outcome="${each.outcome}"`, each]),
+    [...meter.series].map((each) => [labelsOf(each.method, each.outcome), each]),
   );
   const commits = histogramLines(
     "dynamo_storage_commit_duration_seconds",

@@ -51,10 +51,9 @@ export class TransferWatch {
     const owners = [...new Set(steps.flatMap(({ range }) => replica.ring.primaries(range)))]
       .filter((id) => id !== self && replica.membership.isActive(id)).toSorted();
     const down = owners.filter((id) => peers[id]?.up === false);
+    const unreachable = down.length > 0 ? `, and it cannot reach ${down.join(", ")}` : "";
     const text = `${plural(steps.length, "transfer")} of this node cannot end: nothing has moved ` +
-      `for ${formatSeconds(stalledMs)}${
-        down.length > 0 ? `, and it cannot reach ${down.join(", ")}` : ""
-      }`;
+      `for ${formatSeconds(stalledMs)}${unreachable}`;
     return [{ code: "transfer-stalled", text }];
   }
 }

@@ -121,10 +121,9 @@ async function explainListen(error: unknown, host: string, port: number): Promis
   const { code, message } = error as { code?: string; message: string };
   if (error instanceof Deno.errors.AddrInUse || code === "EADDRINUSE") {
     const holder = await whoHolds(port);
+    const byHolder = holder === null ? "" : ` by ${holder}`;
     return new StartError(
-      `Cannot listen on ${host}:${port}: the port is taken${
-        holder === null ? "" : ` by ${holder}`
-      }. Use another --port`,
+      `Cannot listen on ${host}:${port}: the port is taken${byHolder}. Use another --port`,
       true,
     );
   }

@@ -125,11 +125,8 @@ export class Shutdown {
     await pause(FLUSH_MS);
     const unanswered = service.host.requestsWaiting;
     if (unanswered > 0) {
-      log.warn(
-        `the node stops with ${
-          plural(unanswered, "request")
-        } unanswered: writes may be indeterminate`,
-      );
+      const count = plural(unanswered, "request");
+      log.warn(`the node stops with ${count} unanswered: writes may be indeterminate`);
     }
     changes.close();
     await service.close();

@@ -367,10 +367,8 @@ function requireAttributes(flags: NodeFlags, member: Member | undefined): void {
     if (flags[name] === undefined || flags[name] === member[name]) continue;
     throw new ConfigError(
       `--${name} is for a node that joins: '${member.id}' is a member with ${name} ` +
-        `${member[name] ?? "unset"}, and the current value is ${
-          flags[name]
-        }. Leave the flag out, ` +
-        `or let the node leave, and start it on an empty directory with ${JOIN_FLAGS}`,
+        `${member[name] ?? "unset"}, and the current value is ${flags[name]}. Leave the flag ` +
+        `out, or let the node leave, and start it on an empty directory with ${JOIN_FLAGS}`,
     );
   }
 }

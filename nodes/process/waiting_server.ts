@@ -151,11 +151,9 @@ function callerIn(given: unknown, id: NodeId, flags: NodeFlags): Caller | null {
 function waitingForCallers(callers: readonly Caller[], id: NodeId, file: string | null): string {
   const names = callers.map((each) =>
     `'${each.id}' at ${each.url ?? "an unknown address (add it to --peers)"}`
-  );
-  return `waiting for the cluster of ${
-    names.join(", ")
-  }, which has called '${id}' as its member. ` +
-    `To found a new cluster instead, stop that cluster's nodes, ${
-      file === null ? "" : `delete ${file}, `
-    }and start '${id}' again`;
+  ).join(", ");
+  const deleteFile = file === null ? "" : `delete ${file}, `;
+  return `waiting for the cluster of ${names}, which has called '${id}' as its member. ` +
+    `To found a new cluster instead, stop that cluster's nodes, ${deleteFile}` +
+    `and start '${id}' again`;
 }

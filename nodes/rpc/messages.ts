@@ -149,11 +149,10 @@ export function refuseEnvelope(given: unknown, cluster: string): RpcError | null
     return { code: RpcCode.invalidParams, message: "params need an envelope: it is missing" };
   }
   if (given["protocol"] !== PROTOCOL_VERSION) {
+    const version = g.quoted(given["protocol"]);
     return {
       code: RpcCode.otherVersion,
-      message: `the protocol version must be ${PROTOCOL_VERSION}: it is ${
-        g.quoted(given["protocol"])
-      }`,
+      message: `the protocol version must be ${PROTOCOL_VERSION}: it is ${version}`,
     };
   }
   if (given["cluster"] !== cluster) {
@@ -188,10 +187,9 @@ export class RpcWriter {
 
   request(id: number, request: PeerRequest): Message {
     const { text, values } = this.params(request);
+    const params = this.enveloped(text);
     return {
-      text: `{"jsonrpc":"2.0","id":${id},"method":"${request.method}","params":${
-        this.enveloped(text)
-      }}`,
+      text: `{"jsonrpc":"2.0","id":${id},"method":"${request.method}","params":${params}}`,
       values,
       encoded: values.length === 0 ? undefined : (request as PutRequest).encoded,
     };
@@ -212,11 +210,10 @@ export class RpcWriter {
   }
 
   error(id: string, { code, message, data = {} }: RpcError): Message {
-    return plainMessage(
-      `{"jsonrpc":"2.0","id":${id},"error":{"code":${code},"message":${
-        JSON.stringify(message)
-      },"data":${this.enveloped(JSON.stringify(data))}}}`,
-    );
+    const messageJson = JSON.stringify(message);
+    const dataJson = this.enveloped(JSON.stringify(data));
+    const error = `{"code":${code},"message":${messageJson},"data":${dataJson}}`;
+    return plainMessage(`{"jsonrpc":"2.0","id":${id},"error":${error}}`);
   }
 
   private params(request: PeerRequest): Message {

@@ -333,11 +333,10 @@ export class RpcServer {
     { from }: CallContext,
   ): PeerRequest | RpcError {
     if (!isPeerMethod(method)) {
+      const methods = [...OPEN_METHODS, ...METHOD_NAMES].join(", ");
       return {
         code: RpcCode.unknownMethod,
-        message: `the method must be one of ${
-          [...OPEN_METHODS, ...METHOD_NAMES].join(", ")
-        }: it is '${shown(method)}'`,
+        message: `the method must be one of ${methods}: it is '${shown(method)}'`,
       };
     }
     if (!isObject(params)) {

@@ -116,11 +116,10 @@ export function logStartError(message: string): void {
 function lineOf(level: Level, node: string | undefined, message: string, fields?: LogFields) {
   const time = new Date().toISOString();
   const request = fields?.requestId === undefined ? "" : ` (request ${fields.requestId})`;
+  const source = node === undefined ? "dynamo" : `dynamo.${node}`;
   const line = settings.format === "json"
     ? JSON.stringify({ time, level, node, message, ...fields })
-    : `${time} [${TAGS[level]}] dynamo${
-      node === undefined ? "" : `.${node}`
-    }: ${message}${request}`;
+    : `${time} [${TAGS[level]}] ${source}: ${message}${request}`;
   return line.replace(UNPRINTABLE, escaped);
 }
 

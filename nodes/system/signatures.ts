@@ -32,13 +32,19 @@ const HASHES = [
 ] as const;
 const RSA_PSS = "2a864886f70d01010a";
 
+/** Returns the size of an element's tag and length in their shortest form, for under 64 KiB. */
+function headerBytesFor(length: number): number {
+  if (length < 0x80) return 2;
+  return length < 0x100 ? 3 : 4;
+}
+
 /** Parses a series of DER elements. Throws unless each is minimally encoded and under 64 KiB. */
 function elementsIn(bytes: Buffer): Element[] {
   const elements: Element[] = [];
   while (bytes.length > 0) {
     const first = bytes.readUInt8(1);
     const length = first < 0x80 ? first : bytes.readUIntBE(2, first - 0x80);
-    const header = length < 0x80 ? 2 : length < 0x100 ? 3 : 4;
+    const header = headerBytesFor(length);
     const isShortest = header === 2 ? first === length : first === 0x7e + header;
     if (!isShortest || header + length > bytes.length) throw new RangeError("not in DER");
     const whole = bytes.subarray(0, header + length);

@@ -37,13 +37,12 @@ const [UTC_TIME, VERSION, EXTENSIONS, DNS_NAME, IP_ADDRESS] = [0x17, 0xa0, 0xa3,
 
 function der(tag: number, ...parts: ArrayLike<number>[]): Buffer {
   const content = Buffer.concat(parts.map((part) => Uint8Array.from(part)));
-  const { length } = content;
-  const size = length < 128
-    ? [length]
-    : length < 256
-    ? [0x81, length]
-    : [0x82, length >> 8, length];
-  return Buffer.concat([Uint8Array.from([tag, ...size]), content]);
+  return Buffer.concat([Uint8Array.from([tag, ...derLength(content.length)]), content]);
+}
+
+function derLength(length: number): number[] {
+  if (length < 128) return [length];
+  return length < 256 ? [0x81, length] : [0x82, length >> 8, length];
 }
 
 const oid = (hex: string) => der(OID, Buffer.from(hex, "hex"));

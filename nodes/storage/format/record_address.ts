@@ -101,9 +101,8 @@ export function metaAddress(name: string): Address {
 }
 
 export function chunkAddress(set: string, number: number): Address {
-  return `c${set}${
-    String.fromCharCode(number >>> 24, (number >>> 16) & 255, (number >>> 8) & 255, number & 255)
-  }`;
+  const bytes = [number >>> 24, (number >>> 16) & 255, (number >>> 8) & 255, number & 255];
+  return `c${set}${latin1Of(bytes)}`;
 }
 
 export function unreferencedSetAddress(set: string): Address {

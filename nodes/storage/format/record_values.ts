@@ -27,9 +27,8 @@ export function splitRecord(
   encoded: EncodedSiblings,
 ): SplitRecord {
   if (!encoded.hasLargeValue) {
-    const json = `{"siblings":${encoded.json}${member("actor", actor)}${
-      member("hintFor", hintFor)
-    }${member("isLost", isLost)}}`;
+    const others = member("actor", actor) + member("hintFor", hintFor) + member("isLost", isLost);
+    const json = `{"siblings":${encoded.json}${others}}`;
     return { json, large: [], characters: json.length };
   }
   const found = all.filter(({ value }) => isLargeValue(value));
