@@ -372,8 +372,9 @@ function tableOf(rows: readonly Row[], question: Question): SummaryPart {
   const lines = Map.groupBy(rows, ({ when, figure }) => `${FIGURES[`${figure}`]} ${when}`);
   const isLive = rows[0]?.engine === "live";
   const clusters = new Set(rows.map(({ cluster }) => cluster)).size;
-  // A run that an older release stored may have no column `rate`.
-  const rate = numberIn(rows[0] as Row, "rate") || LIVE.rate;
+  // A run that 0.3.0 stored has no column `rate`, and other intervals. `numberIn` throws for it, and
+  // the report shows the plotted rows instead of this table.
+  const rate = numberIn(rows[0], "rate");
   const load = `${plural(rate, "request")} a second` +
     (rate >= question.rate || isLive ? "" : ", scaled down together with the capacity");
   const withInterval = (row: Row) => {

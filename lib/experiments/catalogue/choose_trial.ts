@@ -142,6 +142,10 @@ export function figuresOf(
   const all = history.operations.filter(({ healing }) => !healing);
   const acknowledged = all.filter(({ kind, outcome }) => kind === "put" && outcome === "ok");
   const putsOf = new Map(acknowledged.map((put) => [put.key, put]));
+  // The checker counts each excused loss once, but any other loss once for each owner of the put.
+  const { found = 0, excused = 0 } = checks.find(({ name }) => name === "no-lost-write") ?? {};
+  const owners = Math.min(scenario.config.n, scenario.nodes.length);
+  const keptPuts = acknowledged.length - found / owners - excused;
   return phases.map(({ atMs, fromMs, toMs }, phase) => {
     const nextUs = (phases[phase + 1]?.atMs ?? Infinity) * US_PER_MS;
     // Two kinds of request are not counted: those that the failure cut off while in progress, and
@@ -169,7 +173,6 @@ export function figuresOf(
     );
     const refusedOf = (requests: readonly Operation[]): Estimate =>
       shareOf(requests.filter(hasError).length, requests.length, Z_999);
-    const { found = 0, excused = 0 } = checks.find(({ name }) => name === "no-lost-write") ?? {};
     return {
       getMeanMs,
       getP99Ms,
@@ -179,8 +182,7 @@ export function figuresOf(
       refused: refusedOf(offered),
       getRefused: refusedOf(offered.filter(({ kind }) => kind === "get")),
       putRefused: refusedOf(offered.filter(({ kind }) => kind === "put")),
-      ...phase > 0 &&
-        { kept: shareOf(acknowledged.length - found - excused, acknowledged.length, Z_999) },
+      ...phase > 0 && { kept: shareOf(keptPuts, acknowledged.length, Z_999) },
     };
   });
 }

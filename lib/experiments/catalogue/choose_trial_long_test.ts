@@ -70,3 +70,18 @@ Deno.test("choose: an alternative that does not survive shows it in the simulato
   const last = (name) => rows.findLast(({ figure }) => figure === name).measured;
   assert.deepEqual([last("refused"), last("kept")], [1, 0]);
 });
+
+Deno.test("choose: a put that all its owners lack counts as one lost write", () => {
+  const advice = advise({ latency: "1" });
+  const trial = trialOf(advice, advice.best, "simulated", 1);
+  const put = (id) => ({ id, kind: "put", key: `k${id}`, outcome: "ok", startedAt: 0, endedAt: 1 });
+  const history = { operations: [1, 2, 3, 4].map(put) };
+  const keptWith = (found, excused) => {
+    const checks = [{ name: "no-lost-write", found, excused }];
+    return figuresOf(trial, { history, checks }, "simulated")[1].kept.measured;
+  };
+  const { n } = trial.scenario.config;
+  assert.ok(n > 1, "the checker reports a lost put once for each owner");
+  assert.deepEqual([keptWith(0, 0), keptWith(n, 0), keptWith(n, 1)], [1, 0.75, 0.5]);
+  assert.equal(keptWith(4 * n, 0), 0);
+});
