@@ -52,7 +52,10 @@ export class BootChecks {
     for (const peer of this.untold) if (!peers.includes(peer)) this.untold.delete(peer);
   }
 
-  /** Sends a check to each of the peers, unless one is already in flight to it. */
+  /**
+   * Sends a check to each of the peers, unless one is already in flight to it. A node that waits
+   * for a restore sends none.
+   */
   ask(peers: Iterable<NodeId>): void {
     const { node, disk } = this;
     const { calls, config, out, recovery: { doubts, suspicion } } = node;
@@ -138,9 +141,9 @@ export class BootChecks {
   }
 
   /**
-   * Remembers the life that a peer has reported in a check, but only if gossip is off. The check
-   * may be a late message from an earlier life. Gossip is the safer source, because it also carries
-   * the remembered life back to the peer, which then raises its incarnation above it.
+   * Remembers the life that a peer has reported in a check or in its answer, but only if gossip is
+   * off. A check may be a late message from an earlier life. Gossip is the safer source, because it
+   * also carries the remembered life back to the peer, which then raises its incarnation above it.
    */
   noteLife(peer: NodeId, life: Life, status: LifeStatus): void {
     const { config, liveness } = this.node;

@@ -75,8 +75,8 @@ export class Copying {
   }
 
   /**
-   * Begins copies as far as there is room, and ends those that have no source left. If a doubt waits
-   * for this disk, also hands its records back.
+   * Begins copies as far as there is room, and ends those that have no source left. If a doubt
+   * waits for this disk, and no refill is under way, also hands the disk's records back.
    */
   advance(): void {
     const { liveness, recovery: { holdings } } = this.node;

@@ -44,7 +44,7 @@ interface Inquiry {
    * one, because that peer has got an older disk meanwhile.
    */
   readonly lives: Map<number, Life>;
-  /** Null until the disk was looked at. */
+  /** Whether the disk holds any record, even a damaged one; null until a scan has found out. */
   hasRecords: boolean | null;
   scan: number | null;
 }
@@ -77,8 +77,10 @@ export class DiskAge {
   }
 
   /**
-   * The part of a membership update that this node may merge. The era is left out until a peer has
-   * answered a boot check. Otherwise delayed messages could hide the age of a backup:
+   * The part of a membership update that this node may merge. A suspect gets only the other
+   * members' entries. A former member gets no era but the timeline's first, and neither does a used
+   * disk until a peer has answered a boot check. Otherwise delayed messages could hide the age of a
+   * backup:
    *
    * 1. n1 starts on a backup from era 7, while the cluster is in era 10.
    * 2. Old messages of eras 8 and 9 arrive. Each is only one ahead, so n1 adopts both.

@@ -13,7 +13,7 @@ import { isFilling, isTrusted, servingOf } from "./trust.ts";
 
 interface DiskKnowledge {
   readonly incarnation: number;
-  /** A directory that never belonged to a member has none. */
+  /** Undefined for a directory that never belonged to a member. */
   readonly condition: DiskCondition | undefined;
 }
 
@@ -22,7 +22,7 @@ export class DiskStateKeeper {
   wanted: DiskKnowledge;
   saved: DiskKnowledge;
   private saving: DiskKnowledge | null = null;
-  /** Saves of the membership document that have to end first. */
+  /** The number of saves of the membership document that must end before this state is saved. */
   private documentsAwaited = 0;
 
   constructor(private readonly node: NodeContext) {

@@ -28,7 +28,11 @@ const ENDED_MAX = 8_192;
 export class Doubts {
   private readonly open: Map<string, RangeDoubt>;
   private readonly ended: Set<string>;
-  /** The W that each peer last reported since this node's start, removed peers included. */
+  /**
+   * The W that each peer last reported since this node's start, removed peers included. The list
+   * stays empty if this node's own W is at most {@link W_MIN}, as no peer can lower the threshold
+   * then.
+   */
   private told: readonly (readonly [NodeId, number])[] = [];
 
   constructor(stored: DoubtRecord | undefined, private readonly ownW: number) {
@@ -168,7 +172,7 @@ function nodesOf(disks: readonly MissingDisk[]): number {
   return new Set(disks.map(({ id }) => id)).size;
 }
 
-/** Sorted by node. */
+/** Returns the disks without duplicates, sorted by node. */
 function distinct(disks: readonly MissingDisk[]): MissingDisk[] {
   const named = disks.map((disk) =>
     [`${disk.id} ${disk.dataId} ${disk.bootNumber}`, disk] as const

@@ -26,7 +26,7 @@ interface Copy {
   /**
    * Why the range is copied. With the first two reasons, the disk is not trusted for it meanwhile.
    *
-   * - `refill`: this disk has replaced another.
+   * - `refill`: this disk has replaced another, or is a backup.
    * - `new-owner`: this node became an owner without a transfer, for example when one register
    *   overrode another that its writer had not heard of. Or the range got a new owner before it was
    *   complete here, so an earlier copy may have asked the wrong owners.
@@ -227,7 +227,8 @@ export class Holdings {
     const diskOf = (id: NodeId): MissingDisk =>
       removedDisks(membership, [id])[0] ??
         { id, ...lifeOfDirectory(membership.entry(id)?.member.dataId) };
-    // A receiver copies too, if one register tells it both of its own move and of that owner's end.
+    // A node that has just received the range copies it too, if the same register also drops
+    // another owner without a successor.
     const removedFrom = ({ had, isUncopied, copy }: Part): MissingDisk[] => [
       ...copy?.removed ?? [],
       ...!isUncopied && had.length > owners.length

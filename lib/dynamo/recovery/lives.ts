@@ -90,7 +90,10 @@ export const STARTS_UNHEARD_MAX = 100;
 
 const WITNESSES_MAX = 16;
 
-/** The peers that are told of a node's life where there is no gossip: the next ones by id. */
+/**
+ * The peers that are told of a node's life where there is no gossip: the next {@link WITNESSES_MAX}
+ * by id.
+ */
 export function witnessesOf(
   { peers, self }: { readonly peers: readonly NodeId[]; readonly self: NodeId },
 ): NodeId[] {
@@ -158,7 +161,7 @@ export class PeerLives {
     return this.isChanged = true;
   }
 
-  /** Forgets all other nodes. */
+  /** Forgets the lives of all nodes that are not in `nodes`. */
   keepOnly(nodes: ReadonlySet<NodeId>): void {
     for (const lives of [this.lives, this.earlier]) {
       for (const id of lives.keys()) if (!nodes.has(id)) lives.delete(id);

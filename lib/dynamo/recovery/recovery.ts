@@ -51,7 +51,9 @@ export class Recovery {
   readonly entryHolders = new Set<NodeId>();
   /**
    * When a missing disk last came back. That disk may lack writes which other missing disks have,
-   * so the eras stand still for another `tombstoneGraceMs`, in which those can return too.
+   * so the eras stand still for another `tombstoneGraceMs`, in which those can return too. The time
+   * is also set when a settled directory turns out not to be the node's, so that the right one can
+   * return.
    */
   returnedAt: Micros | undefined;
   /** See `MembershipDocument`. */
@@ -104,7 +106,7 @@ export class Recovery {
     return this.rollCall.state !== "blocking";
   }
 
-  /** Why data is missing; null if none is known to be. */
+  /** Why the disk is being refilled; null if no refill is under way. */
   get cause(): RecoveryCause | null {
     const serving = servingOf(this.current);
     return isFilling(serving) ? serving.cause : null;
@@ -152,7 +154,11 @@ export class Recovery {
     return this.current.state === "alone" && !this.holdings.isFilling(start);
   }
 
-  /** The nodes whose answers or data the disk needs before it is trusted for all reads, sorted. */
+  /**
+   * The nodes that recovery waits for, sorted. While the disk is not trusted, these are the peers
+   * that have not answered the roll call. After that, they are the owners that ranges must still be
+   * copied from.
+   */
   get waitingFor(): NodeId[] {
     const { rollCall, holdings, membership: { peers } } = this;
     if (!isTrusted(servingOf(this.current))) return rollCall.unheardOf(peers).toSorted();

@@ -224,7 +224,7 @@ export class RecoveryDriver {
     }
   }
 
-  // What has ended --------------------------------------------------------------------------------
+  // Ends of copies and saves ----------------------------------------------------------------------
 
   /** Ends a copy from one owner. A failed copy waits for the next tick, to avoid a busy loop. */
   onCopied(transfer: RangeTransfer, owner: NodeId, isMerged: boolean): void {
@@ -270,7 +270,7 @@ export class RecoveryDriver {
     registry.afterwards({ kind: "respond", request, reply: { status: "accepted", ranges } });
   }
 
-  // Going on --------------------------------------------------------------------------------------
+  // Advancing the state machine -------------------------------------------------------------------
 
   /** Offers each fact that holds to the state machine, in the order of a recovery's steps. */
   private advance(): void {

@@ -6,8 +6,10 @@ import type { Restore } from "./restore.ts";
 import { servingOf } from "./trust.ts";
 
 /**
- * Describes the recovery. The disk is reported as settled only when nothing is left to do: the disk
- * is trusted, has saved that no refill is pending, and has no records for which a doubt waits.
+ * Describes the recovery. The status is `settled` once the disk is confirmed or refilled and is
+ * trusted for all its ranges, unless a doubt waits for the disk's records. After a refill, the
+ * status also waits for the epochs that lift the node's fences, unless ranges are moving anyway.
+ * Copies after a removal or of a lost range may still be under way on a settled disk.
  */
 export function recoveryStateOf(
   node: NodeContext,
