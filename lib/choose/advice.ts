@@ -61,8 +61,8 @@ export interface Advice {
   /** The advised cluster, or null if no candidate meets all targets. */
   readonly best: Candidate | null;
   /**
-   * A few other clusters to show, each missing a different set of targets. If there is no best
-   * cluster, they are the ones that come closest.
+   * Two or three other clusters to show. Those that miss a target come first, each missing a
+   * different set of targets. If there is no best cluster, they are the ones that come closest.
    */
   readonly alternatives: readonly Candidate[];
   /** All clusters that were considered, best first. */
@@ -319,8 +319,8 @@ function alternativesTo(
     .sort(by((each) => [each.misses.length, -FAILURES.indexOf(each.survives), ...shortfall(each)]));
   const byMisses = Map.groupBy(nearest, ({ misses }) => misses.join());
   const found = [...byMisses.values()].map(([first]) => first as Candidate).slice(0, 3);
-  // If fewer than two candidates miss a target in an interesting way, add the next best ones, which
-  // show what other quorums would cost.
+  // `found` has clusters that miss a target but gain something over the best one. If there are
+  // fewer than two, add the next best candidates, which show what other quorums would cost.
   const others = candidates.filter((each) =>
     !found.includes(each) && each !== best && each.sloppy === (best ?? each).sloppy
   );

@@ -54,7 +54,7 @@ export function loadOf({ nodes, n }: Size, failure: Failure, question: Question)
 /**
  * Returns the load, as `loadOf` does, of the other nodes in the zone of a removed node. Each zone
  * keeps its copies of every key, so those nodes take over all the removed node's work. Returns null
- * if that is no more than an even share.
+ * if that is no more than an even share, or if the zone has no other node.
  */
 export function loadAfterRemoval(size: Size, question: Question): Load | null {
   const { nodes, n } = size;

@@ -1,6 +1,6 @@
 /**
- * The other names that `soak` and the dashboard accept for faults, each with the kinds that it
- * means.
+ * The other names that the commands and the dashboard accept for faults, each with the kinds that
+ * it means. A scenario file accepts only the kinds.
  */
 import { FAULT_KINDS, type FaultKind } from "./faults.ts";
 

@@ -128,8 +128,8 @@ export type MachineFault =
   /**
    * The node is killed, and comes back with its disk as it was `agoMs` earlier. Without a `name`,
    * this one node is rolled back. With a `name`, the disk is a snapshot in a restore of all nodes:
-   * from then on every node starts with `--restored` and that name. A later fault without a name
-   * starts its node without the flag.
+   * from then on every node starts with `--restored` and that name. A later `restore` without a
+   * name starts its node without the flag.
    */
   | TimedFault & {
     readonly kind: "restore";
@@ -323,7 +323,10 @@ export const CLOCK_OFFSET_MS_MAX = 900_000;
 /** The largest value of `changes` in a `priorities` fault. */
 export const PRIORITY_CHANGES_MAX = 100;
 
-/** Returns the time at which the fault ends or its node is started again, in virtual ms. */
+/**
+ * Returns the time at which the fault ends or its node is started again, in virtual ms. For a fault
+ * without a duration, that is the time at which it begins.
+ */
 export function endOf(fault: Fault): number {
   if ("forMs" in fault) return fault.atMs + fault.forMs;
   return "downMs" in fault ? fault.atMs + fault.downMs : fault.atMs;

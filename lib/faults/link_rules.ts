@@ -52,8 +52,8 @@ export interface LinkRule {
 }
 
 /**
- * The longest that a message may queue for a link with limited bandwidth, in µs. A message that
- * would wait longer is dropped.
+ * The longest that a link with limited bandwidth may delay a message, in µs: its wait in the queue
+ * plus its own transmission. A message that would take longer is dropped.
  */
 const QUEUE_US_MAX = 60_000_000;
 
@@ -168,8 +168,9 @@ class DelayRule implements LinkRule {
 }
 
 /**
- * The number of priorities from which a link's first one is drawn. Each lower priority waits
- * `SPREAD` times as long as the one above.
+ * The number of priorities from which a link's first one is drawn. The highest priority does not
+ * wait, and the second waits `stepMs`. Each lower one waits `SPREAD` times as long as the one
+ * above.
  */
 const PRIORITIES = 4;
 const SPREAD = 4;

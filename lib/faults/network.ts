@@ -104,7 +104,10 @@ export class Network<T> {
     return this.rules.size > 0 || this.bandwidth !== null;
   }
 
-  /** Applies all rules to the message. A message that a rule holds is kept until the rule is lifted. */
+  /**
+   * Applies the rules to the message in turn. Their delays add up, but the first rule that holds,
+   * drops or refuses the message decides alone. A held message is kept until its rule is lifted.
+   */
   judge(message: InTransit, now: number, packet: T): Verdict {
     let laterUs = 0;
     let copyAfterUs: number | undefined;

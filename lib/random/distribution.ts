@@ -29,7 +29,10 @@ export interface MixTerm {
 
 /** A distribution from which latencies can be drawn, in ms. */
 export interface Distribution {
-  /** The distribution as text, in the form that {@link parseDistribution} accepts. */
+  /**
+   * The distribution as text, in the form that {@link parseDistribution} accepts. Measured
+   * latencies are the exception: the text only names them.
+   */
   readonly spec: string;
   readonly shape: Shape;
   sample(random: FloatSource): number;

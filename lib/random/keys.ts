@@ -10,8 +10,8 @@ export interface KeySource {
   /** Returns the next key to read or overwrite. */
   next(random: FloatSource): string;
   /**
-   * Returns the name of a new key, which `next` may choose from then on. Only sources that can grow
-   * have this method.
+   * Returns the name of a new key. The source decides whether and from when `next` chooses that
+   * key. Only sources that can grow have this method.
    */
   insert?(): string;
   /** Called when the store has acknowledged the insert of that key. */
@@ -19,7 +19,7 @@ export interface KeySource {
 }
 
 export interface KeyChooser extends KeySource {
-  /** The number of keys that `next` can choose from. */
+  /** The number of keys: the initial ones, and the inserted ones that count as existing. */
   readonly count: number;
   insert(): string;
 }

@@ -58,7 +58,10 @@ export interface Legs {
   readonly far?: Legs;
 }
 
-/** The longest time that a latency spec may contain, in ms: one day. */
+/**
+ * The longest constant, bound, mean or deviation in a latency spec, in ms: one day. A drawn latency
+ * can be longer.
+ */
 export const LATENCY_MS_MAX = 86_400_000;
 const MIX_TERMS_MAX = 64;
 const MIX_DEPTH_MAX = 8;

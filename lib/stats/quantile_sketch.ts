@@ -9,7 +9,7 @@
 const FRACTION_BITS = 9;
 /**
  * The exponents of the shortest and the longest time: 2^-20 ms (a nanosecond) and 2^36 ms (two
- * years). Shorter times count as 0.
+ * years). Shorter times count as 0, and longer ones as the longest.
  */
 const OCTAVE_MIN = -20;
 const OCTAVE_MAX = 36;

@@ -1,8 +1,9 @@
 /**
  * Draws latencies by the thousand, from the same distributions as `lib/random`. It applies the
  * inverse distribution function to given random *words* (32-bit integers), in tight loops over
- * typed arrays. A word's rank in its range is the latency's rank in its distribution. So evenly
- * spread words (`strata.ts`) give evenly spread latencies.
+ * typed arrays. Equal parts of the words' range stand for equally likely latencies. So evenly
+ * spread words (`strata.ts`) give evenly spread latencies. Normal distributions are the exception:
+ * see `PlainSampler`.
  *
  * PBS fits exponentials, Pareto tails and mixtures of the two. These need a logarithm or a power,
  * which takes 15 to 30 ns. A word is u = f · 2^-(e + 1) with f from 1 to 2, so

@@ -7,7 +7,7 @@ import { type Legs, legsFrom, parseLegs } from "../random/latency.ts";
 
 /**
  * Returns the legs with every latency multiplied by `factor`, including the extra delay to remote
- * replicas.
+ * replicas. The result has no `far` part.
  */
 export function scaledLegs(legs: Legs, factor: number): Legs {
   if (!(factor > 0)) throw new RangeError(`factor must be above 0: it is ${factor}`);

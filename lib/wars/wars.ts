@@ -30,8 +30,8 @@ import { Strata, STRATA_BATCH, STRATA_BATCHES } from "./strata.ts";
  *   assumes this.
  * - `replica`: a replica, which needs no messages to itself. It is drawn anew for the write and the
  *   read, as when clients ask any replica.
- * - `same-replica`: the same replica for the write and the read, as with the coordinator choice
- *   `first`.
+ * - `same-replica`: the same replica for the write and the read, as when all requests for a key go
+ *   to the same owner.
  */
 export type WarsCoordinator = "proxy" | "replica" | "same-replica";
 export const WARS_COORDINATORS: readonly WarsCoordinator[] = ["proxy", "replica", "same-replica"];

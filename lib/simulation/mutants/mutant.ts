@@ -10,7 +10,7 @@ export interface Mutant {
   readonly name: string;
   /** The bug, in one line. */
   readonly about: string;
-  /** The harm that this bug did in real systems, or would do if no assert stopped it. */
+  /** The harm that this bug or a similar one did in a real system, or else the harm it would do. */
   readonly story: string;
   /** The name of the checker that must report the bug. */
   readonly caughtBy: string;

@@ -1,8 +1,8 @@
 /**
  * The list of all mutants, which show that the checkers and asserts detect bugs. Each mutant is a
  * mistake that a real system made or could make. Within a given number of seeds, a named checker
- * must report it or a named invariant must stop it. The tests use the mutants, and so does the page
- * on which users hunt for bugs.
+ * must report it or a named invariant must stop it. The tests use the mutants, and the time machine
+ * can put one into a run.
  */
 import { INVARIANT_MUTANTS } from "./invariant_gallery.ts";
 import { LISTING_MUTANTS } from "./listing_gallery.ts";

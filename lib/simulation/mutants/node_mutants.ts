@@ -1,6 +1,6 @@
 /**
- * Mutants that leave the replica's code alone, and alter the events it receives or the effects it
- * returns.
+ * Mutants that leave the replica's code alone. They alter what it boots with, the events it
+ * receives, the effects it returns, or its disk.
  */
 import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";

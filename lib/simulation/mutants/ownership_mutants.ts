@@ -1,7 +1,7 @@
 /**
  * Mutants of range ownership that no assert can detect, because each node by itself acts
- * consistently. They change which node may advance a range's register, and which copies a quorum
- * counts while owners change.
+ * consistently. They change which node may advance a range's register, which copies a quorum counts
+ * while owners change, and what nodes keep or forget after such a change.
  */
 import { LocalOwnership } from "../../dynamo/context/local_ownership.ts";
 import type { RegisterWriter } from "../../dynamo/membership/register_writer.ts";

@@ -1,5 +1,6 @@
 /**
- * Mutants of reaping: a tombstone is dropped while an older copy still exists, or is never dropped.
+ * Mutants of reaping. Most let an older copy outlive the tombstone that deleted it. Others never
+ * drop a tombstone, never shorten a clock, or ignore that a failed store may have changed a record.
  */
 import { Reaping } from "../../dynamo/repair/reaping.ts";
 import { valuesOf } from "../../dynamo/versions/versions.ts";

@@ -12,8 +12,8 @@ const SPACE = /[ \t\n\r]*/y;
 type Expected = "value" | "value or ]" | "name" | "name or }" | "colon" | "comma or end";
 
 /**
- * Returns the offset of the first invalid token, or the text's length if the text is valid or
- * merely incomplete JSON.
+ * Returns the offset of the first invalid token, or the text's length if the text is valid JSON or
+ * merely ends too early. A token that is cut off, such as an unclosed string, is invalid.
  */
 export function jsonEndsAt(text: string): number {
   const open: ("{" | "[")[] = [];

@@ -123,8 +123,9 @@ export interface ScenarioInput {
 }
 
 /**
- * Parses a scenario and fills in defaults. Throws {@link ScenarioError}, or `ConfigError` for values
- * that do not fit together, with the field, the value and what is allowed.
+ * Parses a scenario and fills in defaults. Throws {@link ScenarioError}, or `ConfigError` for
+ * values that do not fit together, with the field, the value and what is allowed. `ownFields` names
+ * further fields that the caller reads, which are not refused as unknown.
  */
 export function parseScenario(input: unknown, ownFields: readonly string[] = []): Scenario {
   const fields = new Fields("", input);
@@ -279,8 +280,8 @@ function readNode(node: Fields): RingMember {
 }
 
 /**
- * Reads the spares. If the founders are given as a number, the first spare without a zone gets the
- * zone of n1, the second that of n2, and so on.
+ * Reads the spares. If the founders are given as a number, a spare without a zone gets the zone of
+ * the founder at the same position: the first spare that of n1, the second that of n2, and so on.
  */
 function readSpares(fields: Fields, nodes: readonly RingMember[]): RingMember[] {
   const spares = fields.objects("spares", NODES_MAX, readNode);
@@ -344,8 +345,8 @@ function readConfig(fields: Fields, nodes: number): ClusterConfig {
 }
 
 /**
- * Throws if the jumps and skews of one node's clock add up to so much that the clock could fall
- * below zero.
+ * Throws if the jumps and skews of one node's clock add up to more than `CLOCK_OFFSET_MS_MAX`, in
+ * whatever direction. That keeps every clock above zero.
  */
 function requireClocksInBounds(scenario: Scenario): void {
   for (const { id } of [...scenario.nodes, ...scenario.spares]) {

@@ -57,7 +57,8 @@ export interface SwarmLimits {
   readonly kinds?: readonly FaultKind[];
   /**
    * True for runs with a fast network and a sloppy quorum, whose only faults are stopped or frozen
-   * processes, slow or full disks, and partitions. By default one seed in seven is calm.
+   * processes, slow, full or wiped disks, and partitions. By default one in seven of the aimed and
+   * scattered runs is calm, except with `churn`.
    */
   readonly calm?: boolean;
   /**
@@ -87,8 +88,8 @@ const SCATTERED_KINDS = FAULT_KINDS
 const OPERATIONS_MAX = 240;
 
 /**
- * Returns the seed's run, which is not done yet. An aimed run has already played its plot, because
- * its faults depend on how the run goes.
+ * Returns the seed's run, which is not done yet. An aimed run has already played its plot (its
+ * planned steps, see `aim/plot.ts`), because its faults depend on how the run goes.
  */
 export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOptions): Run {
   const random = SeededRandom.from(seed).child("swarm");
@@ -249,7 +250,7 @@ function drawSpares(
 
 /**
  * Draws the settings of the background work, such as gossip and anti-entropy. Two seeds in five
- * have no background work.
+ * have no background work, unless the run is calm.
  */
 function drawBackground(random: SeededRandom, calm: boolean): Partial<ClusterConfig> {
   if (chance(random, 0.4) && !calm) return { sloppy: false };
@@ -374,8 +375,8 @@ export function faultsFor(scenario: Scenario, kinds: readonly FaultKind[]): Faul
 const FAULTS_PER_KIND = 3;
 
 /**
- * Estimates the duration of the workload in ms, assuming that an operation takes about four
- * messages in sequence.
+ * Estimates the duration of the workload in ms. A drawn operation is assumed to take three messages
+ * in sequence, half a millisecond, and the client's pause.
  */
 function estimatedMs({ workload, network }: Scenario): number {
   if (workload.kind === "script") return (workload.operations.at(-1)?.atUs ?? 0) / 1_000;

@@ -16,7 +16,10 @@ export interface FaultDice {
   readonly fragile: readonly string[];
   /** The spare nodes, which a fault may make join. */
   readonly spares: readonly string[];
-  /** True if faults may change the membership or roll a disk back. Both need gossip. */
+  /**
+   * True if faults may make a node leave, be removed or return, or may roll back or unmount its
+   * disk. All of these need gossip. Joins and replacements depend on `spares` instead.
+   */
   readonly mayChange: boolean;
   /** True if removed nodes keep running, cut off from the others. */
   readonly removesAlive: boolean;

@@ -9,8 +9,8 @@ import type { SeededRandom } from "../../random/seeded.ts";
 import { chance } from "./swarm_faults.ts";
 
 /**
- * The values to draw for each knob. Any knob that is not listed, including a newly added one, is
- * drawn from 1 to 3.
+ * The values to draw for each knob. A knob that is not listed, including a newly added one, is
+ * drawn from 1 to 3. Only `treeFanOut` has a draw of its own: see `drawFanOut`.
  */
 const VALUES: Partial<Record<string, readonly number[]>> = {
   // The smallest pages are drawn rarely, because background scans never end, and would then take

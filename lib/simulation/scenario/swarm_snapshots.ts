@@ -21,8 +21,8 @@ const OPERATIONS = 300;
  */
 const RESTORE_MS = 5_000;
 /**
- * The kinds of faults that destroy no data. Clock faults are left out, because the nodes' clocks
- * must tell which of two restores is the later.
+ * The kinds of faults that destroy no data and change no membership. Clock faults are left out too,
+ * because the nodes' clocks must tell which of two restores is the later.
  */
 const MILD = FAULT_KINDS.filter((kind) =>
   !FAULTS[kind].destroys && !["membership", "clock"].includes(FAULTS[kind].group)

@@ -8,8 +8,8 @@ import type { Fault } from "../../faults/faults.ts";
 import { type FaultDice, integer } from "./swarm_faults.ts";
 
 /**
- * Returns the faults of a story that begins at `atMs`. `members` are the founders, in a random
- * order.
+ * Returns the faults of a story. It begins at `atMs`, unless it must begin early in the run.
+ * `members` are the founders, in a random order.
  */
 type Story = (dice: FaultDice, members: readonly string[], atMs: number) => Fault[];
 

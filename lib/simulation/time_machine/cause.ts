@@ -227,7 +227,7 @@ export class Experiments {
 
   /**
    * Returns the fewest faults found whose removal makes the anomaly go away, in the scenario's
-   * order.
+   * order. Returns none if no removal helps.
    */
   private fewestFaults(scenario: Scenario): readonly Fault[] {
     const suspects = suspectsOf(scenario, this.anomaly);
@@ -330,7 +330,10 @@ export function firstHalfOf(operation: Operation, { operations }: Timeline): Ope
   ) ?? operation;
 }
 
-/** Returns the operation's index in the scenario's script, or -1 if the scenario has no script. */
+/**
+ * Returns the operation's index in the scenario's script, or -1 if no script lists it. The put of
+ * an update has the index of its get.
+ */
 export function placeOf(operation: Operation, timeline: Timeline): number {
   const { startedAt, client, key, act } = firstHalfOf(operation, timeline);
   return operationsOf(timeline.scenario).findIndex((each) =>

@@ -31,8 +31,8 @@ export function faultClause(fault: Fault): string {
 }
 
 /**
- * Returns the reasons that these faults give. Faults of one kind share a reason, which names all
- * their nodes.
+ * Returns the reasons that these faults give. Faults of one kind in `PHRASES` share a reason, which
+ * names all their nodes. More than `REASONS_MAX` reasons are replaced by a count of the faults.
  */
 export function faultReasons(faults: readonly Fault[]): string[] {
   const reasons = faults.map((fault) => {

@@ -34,7 +34,10 @@ interface Beliefs {
    * {@link NO_BELIEF}.
    */
   readonly up: Uint8Array;
-  /** For each peer, the failure detector's level of suspicion; NaN without gossip. */
+  /**
+   * For each peer, the failure detector's level of suspicion. It is NaN if there is none, as
+   * without gossip or while this node is down.
+   */
   readonly phi: Float32Array;
   /**
    * For each peer, the latest heartbeat that the node has heard of. The node's own entry is its own

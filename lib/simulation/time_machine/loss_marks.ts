@@ -72,7 +72,10 @@ export function lossesOf({ steps }: Recorder, evidence: Evidence, healedAt: numb
       });
     return Math.max(put.endedAt, ...ends);
   };
-  /** Returns the first time at which a node that had stored the delete stored the value again. */
+  /**
+   * Returns the first time at which a node that had stored the delete stored the value again. If no
+   * node did, that is the start of healing.
+   */
   const returnedAt = (put: Operation) => {
     const times = byNode(put).flatMap(([, stores]) =>
       stores.filter(({ writes }, i) =>

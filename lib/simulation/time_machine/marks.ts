@@ -32,9 +32,12 @@ export const MARK_KINDS = [
   "hint",
   /** A stand-in has delivered a hinted write. */
   "handoff",
-  /** A replica gets versions that it lacked, after a read or in the background. */
+  /**
+   * A replica gets versions that it lacked, after a read or in the background. A node that begins
+   * or ends the refill of its disk has this mark too.
+   */
   "repair",
-  /** A node joins or leaves. */
+  /** A node begins to join or to leave. */
   "change",
 ] as const;
 export type MarkKind = typeof MARK_KINDS[number];

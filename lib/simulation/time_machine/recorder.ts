@@ -38,7 +38,10 @@ export interface RecordedMessage extends TracedMessage {
   readonly sentBy: RecordedStep | null;
 }
 
-/** An observation that a replica emitted, or the beginning or end of a fault. */
+/**
+ * An observation that a replica emitted, or an act of the simulation: the beginning or end of a
+ * fault, or the start of a process, for which `fault` is null.
+ */
 export type RecordedNote =
   | { readonly at: number; readonly node: string; readonly observation: Observation }
   | { readonly at: number; readonly text: string; readonly fault: Fault | null };

@@ -20,7 +20,7 @@ interface MadeVersion {
   readonly version: Version;
 }
 
-/** A join or a leave, at the time when the first node knew of it. */
+/** A join, or a leave or removal, at the time when the first node knew of it. */
 export interface RingChange {
   readonly at: number;
   readonly member: string;

@@ -33,7 +33,8 @@ function effectEndMs(fault: Fault): number {
 
 /**
  * Returns the time that a run needs after an addition: about as long as a slow update takes with
- * the scenario's latencies.
+ * the scenario's latencies, but at most two timeouts. With limited bandwidth it is always two
+ * timeouts. It is never less than `ROOM_MS_MIN`.
  */
 function roomMs({ network, disk, config }: Scenario): number {
   if (network.bytesPerSecond !== undefined) return Math.max(ROOM_MS_MIN, 2 * config.timeoutMs);

@@ -32,7 +32,7 @@ interface Snapshot extends RecordedUntil {
 }
 
 interface TimelineLimits {
-  /** The number of events between two snapshots. */
+  /** The number of events between two snapshots. It doubles whenever snapshots are dropped. */
   readonly snapshotEvery: number;
   /**
    * The approximate memory that all snapshots may take. Beyond it, every second snapshot is
@@ -211,7 +211,7 @@ export class Timeline {
 
   /**
    * Returns the ring as this node knows it at the time `at`. Other nodes may not know that ring
-   * yet.
+   * yet. If the node is down, returns the simulation's ring.
    */
   ringOf(node: string, at: number): Ring {
     const { machines, ring } = this.runAt(at).simulation;
@@ -282,7 +282,7 @@ function hookOf({ createHook }: TimelineOptions): { readonly hook?: FaultHook } 
 
 /**
  * Returns the time at which two scenarios begin to differ, in virtual µs. Returns -Infinity if they
- * differ in more than faults and listed operations.
+ * differ in more than faults and listed operations, and Infinity if they do not differ.
  */
 export function differAt(one: Scenario, other: Scenario): number {
   if (JSON.stringify(settingsOf(one)) !== JSON.stringify(settingsOf(other))) return -Infinity;

@@ -100,7 +100,8 @@ export class Demand {
   }
 
   /**
-   * Returns the time until a client's next operation, in µs; infinite if the trace has no row left.
+   * Returns the time until a client's next operation, in µs. If a trace supplies the times and has
+   * no row left, it is infinite.
    */
   pauseUs(random: SeededRandom, nowUs: number): number {
     const { curve, rows, workload: { rate, curveMs = 0 } } = this;

@@ -62,7 +62,10 @@ export interface Operation {
    */
   readonly removes?: string | undefined;
   readonly merge?: CartRule | undefined;
-  /** For a write, the ids of the writes that its context covers: see `causality.ts`. */
+  /**
+   * For a write, the ids of the writes from which its context came. It supersedes those, and all
+   * that they superseded: see `causality.ts`.
+   */
   readonly parents: readonly number[];
   /**
    * The id of the operation that returned the context which this one sends; 0 if it sends no

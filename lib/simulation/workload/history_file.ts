@@ -153,7 +153,10 @@ export class HistoryExport implements HistoryListener {
   }
 }
 
-/** Decodes a value from base64. The clients' values are ASCII text, so `atob` is enough. */
+/**
+ * Decodes a value from base64, to one character for each byte. Generated values are ASCII, and so
+ * read as text. A script's value is not decoded as UTF-8.
+ */
 const textOf = atob;
 
 const NAMES = { get: "read", put: "write", delete: "delete" } as const;

@@ -21,7 +21,10 @@ import {
 /** What a client knows about a key from its last operation. */
 export interface Knowledge {
   readonly context: CausalContext;
-  /** The ids of the writes that the context covers. */
+  /**
+   * The ids of the writes from which the context came. They are the `parents` of a write that sends
+   * this context.
+   */
   readonly sources: readonly number[];
   /** The id of the operation that returned the context. */
   readonly from: number;
