@@ -9,7 +9,8 @@
  * But a cluster also forgets keys on purpose. A key that was deleted and reaped is absent, just
  * like a key whose write a restore has undone. So a difference counts only if there was a restore
  * since the earlier export, or if reaping cannot explain the difference. The second rule finds
- * restores that left no mark, as when `--restored` was forgotten.
+ * restores that left no mark, as when `--restored` was forgotten. An absent key also counts while
+ * the cluster is known to lack data, because the earlier file may then hold its only copy.
  */
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { versioning } from "../../../lib/dynamo/versions/versions.ts";
@@ -30,6 +31,8 @@ import {
 export interface Origin extends ImportTarget {
   /** The minimum time for which the cluster keeps a tombstone. Absent in the export of a store. */
   readonly graceMs?: number;
+  /** True if records are damaged or ranges are in doubt, so that keys may be gone without a delete. */
+  readonly mayLackKeys?: boolean;
 }
 
 /** A reason to keep the earlier export instead of overwriting it. */
@@ -48,7 +51,10 @@ export interface Reason {
   readonly revived?: { readonly keys: number; readonly example: string };
 }
 
-/** The field `kept` in the output of `export --json`: the new name of the earlier file. */
+/**
+ * The field `kept` in the output of `export --json`: the new name of the earlier file, the command
+ * that imports it, and the number of deleted keys that seem to have come back.
+ */
 export interface Kept {
   readonly file: string;
   readonly rollForward?: string;
@@ -114,7 +120,7 @@ async function reasonToKeep(
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     // A file without a head line may be a compressed or damaged export of unknown age. It is kept
-    // only if the cluster has ever been restored.
+    // only if the cluster has ever been restored. A damaged file with a head line is always kept.
     if (earlier.head === null && !wasRestoredSince(0, origin.members)) return null;
     return { text: `cannot be compared with this export (${error.message})` };
   }
@@ -127,7 +133,12 @@ function reasonFromDifferences(
   origin: Origin,
 ): Reason | null {
   const isRestored = wasRestoredSince(head.reapingEra, origin.members);
-  if (!isRestored && !wasRolledBack(found, head, end, origin)) return null;
+  if (!isRestored && !wasRolledBack(found, head, end, origin)) {
+    if (!origin.mayLackKeys || found.absent === 0) return null;
+    // No import is offered, because some of these keys may have been deleted on purpose.
+    const keys = plural(found.absent, "key");
+    return { text: `has ${keys} that this export lacks, perhaps through damage or a missing disk` };
+  }
   const lacking = found.older + found.absent + found.unrelated;
   const isComplete = end.store === undefined && end.unreachable.length === 0 &&
     !end.missingRanges?.length;

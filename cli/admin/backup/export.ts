@@ -96,10 +96,11 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
     const firstEra = Math.max(...reached.map(({ status }) => status.reapingEra ?? 0));
     const mixed = wasRestoredSince(firstEra, statuses) ? [RESTORED_MEANWHILE] : [];
     const graceMs = Math.min(...statuses.map(({ config }) => config.tombstoneGraceMs));
+    const mayLackKeys = lossy.length > 0 || reader.damaged.length > 0;
     return {
       gaps: { unreachable, ...lacking },
       warnings: [replaced, doubts, lossy, mixed, missed, missed.length > 0 ? [certain] : []].flat(),
-      origin: { members: statuses, graceMs, urls: access.urls, flags: access.flags },
+      origin: { members: statuses, graceMs, mayLackKeys, urls: access.urls, flags: access.flags },
     };
   };
   const restore = restoreMark(lastRestoreOf(reached.map(({ status }) => status)));
@@ -109,7 +110,7 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
 
 /**
  * Returns warnings if the cluster may lack acknowledged writes even though all members can be read.
- * With `--complete` it throws instead, if an earlier export would be replaced.
+ * With `--complete` it throws instead, if the file at `out` is an earlier export.
  */
 function lossWarnings(
   members: readonly { readonly status: NodeStatus }[],

@@ -50,6 +50,8 @@ interface Case {
   readonly claimed?: boolean;
   readonly flags?: Omit<ExportFlags, "out">;
   readonly hasSecret?: boolean;
+  /** The records that n1 cannot read. */
+  readonly damaged?: readonly { position: string; key: string }[];
   /** Produces the answer to every status request after the first. */
   readonly later?: (status: object) => Promise<object>;
 }
@@ -58,7 +60,7 @@ interface Case {
 async function exported(out: string, given: Case = {}) {
   const { ids = ["n1"], ready = true, claimed = false, hasSecret = true } = given;
   using members = new ScriptedMembers(({ id }) =>
-    id === "n1" ? { records: [record("1")] } : { failure: DOWN }
+    id === "n1" ? { records: [record("1")], damaged: given.damaged ?? [] } : { failure: DOWN }
   );
   const status = {
     id: "n1",
@@ -86,10 +88,11 @@ async function exported(out: string, given: Case = {}) {
       equal(hasSecret, true, "this needs the secret");
       return findMembers(this as unknown as Access, ["http://n1"]);
     },
-    ask: (url: string, route: "GET /status", question = {}) =>
-      url === "http://n1" && route === "GET /status"
-        ? asked++ > 0 && given.later ? given.later(status) : Promise.resolve(status)
-        : members.ask(url, route, question),
+    ask(url: string, route: string, question = {}) {
+      if (route === "GET /ring") return Promise.resolve({ ranges: [] });
+      if (url !== "http://n1" || route !== "GET /status") return members.ask(url, route, question);
+      return asked++ > 0 && given.later ? given.later(status) : Promise.resolve(status);
+    },
   };
   using seen = capturing();
   equal(await exportCluster(access as unknown as Access, { out, ...given.flags }), 0);
@@ -186,6 +189,32 @@ Deno.test("export: a restore while it runs is told, and keeps the earlier file",
     const { stdout, stderr } = await exported(out, { flags: { json: true }, later });
     match(stderr, /^warning: the cluster was restored during the export/);
     equal(await Deno.readTextFile(JSON.parse(stdout).kept.file), earlier);
+  }));
+
+Deno.test("export: a key that damage or a missing disk may explain keeps the earlier file", () =>
+  withDirectory(async (directory) => {
+    const out = `${directory}/file`;
+    const text = new ExportText();
+    // The file is so old that a delete and its reaping could explain why key 2 is gone.
+    const head = { cluster: "c", startedAt: "2001-01-01T00:00:00.000Z", ...SETTINGS };
+    const earlier = text.head(head) + text.records([record("2")]) + text.end();
+    const keptBy = async (given: Case) => {
+      await Deno.writeTextFile(out, earlier);
+      const { stdout } = await exported(out, { ...given, flags: { json: true, partial: true } });
+      const { kept } = JSON.parse(stdout);
+      return kept && await Deno.readTextFile(kept.file);
+    };
+    const reporting = (fields: object): Case => ({
+      later: (status) => Promise.resolve({ ...status, ...fields }),
+    });
+    const damaged = [{ position: record("2").position, key: "2" }];
+    equal(await keptBy({}), undefined);
+    equal(await keptBy({ damaged }), earlier);
+    equal(await keptBy(reporting({ warningCodes: ["record-lost"] })), earlier);
+    equal(await keptBy(reporting({ recovery: { doubtful: { ranges: 1 } } })), earlier);
+    // The file that the export has just written lacks the key too, so nothing more is kept.
+    const again = await exported(out, { damaged, flags: { json: true, partial: true } });
+    equal(JSON.parse(again.stdout).kept, undefined);
   }));
 
 Deno.test("export: a file is private, and is synced before and after it gets its name", () =>
