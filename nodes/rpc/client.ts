@@ -40,10 +40,22 @@ interface Peer {
   readonly url: string;
 }
 
+type LinkCounters = Readonly<PeerLink["counters"]>;
+
+function sumOf(a: LinkCounters, b: LinkCounters): LinkCounters {
+  return {
+    calls: a.calls + b.calls,
+    pieces: a.pieces + b.pieces,
+    sessions: a.sessions + b.sessions,
+  };
+}
+
 export class RpcClient implements PeerCaller {
   private readonly peers = new Map<NodeId, Peer>();
   private readonly writer = new RpcWriter(null);
   private lastCall = 0;
+  /** The totals of the links that were closed for a new address, so that no counter ever falls. */
+  private closedLinks: LinkCounters = { calls: 0, pieces: 0, sessions: 0 };
   readonly traffic = new RpcTraffic();
 
   constructor(private options: RpcClientOptions) {}
@@ -63,6 +75,7 @@ export class RpcClient implements PeerCaller {
       if (peer.url === this.options.memberOf(id)?.url) continue;
       this.peers.delete(id);
       peer.link.close(ADDRESS_CHANGED);
+      this.closedLinks = sumOf(this.closedLinks, peer.link.counters);
     }
   }
 
@@ -86,14 +99,9 @@ export class RpcClient implements PeerCaller {
   }
 
   /** Totals over all peers: calls sent, batches written (`pieces`), and sessions opened. */
-  get counters(): { calls: number; pieces: number; sessions: number } {
-    const sum = { calls: 0, pieces: 0, sessions: 0 };
-    for (const { link: { counters } } of this.peers.values()) {
-      sum.calls += counters.calls;
-      sum.pieces += counters.pieces;
-      sum.sessions += counters.sessions;
-    }
-    return sum;
+  get counters(): LinkCounters {
+    const openLinks = [...this.peers.values()].map(({ link }) => link.counters);
+    return openLinks.reduce(sumOf, this.closedLinks);
   }
 
   close(): void {

@@ -67,6 +67,29 @@ const SIBLINGS = [{
   stampUs: 17,
 }] as const;
 
+Deno.test("the counters do not fall when a peer gets a new address", async () => {
+  const { url, shutdown } = startPeer(stored, {});
+  const initialConfig = initialConfigAt(url);
+  let peer = initialConfig.members.find(({ id }) => id === "n2");
+  const client = new RpcClient({
+    initialConfig,
+    memberOf: () => peer,
+    boot: bootOf("n1"),
+    secret: SECRET,
+  });
+  try {
+    await new Promise((resolve) => client.call("n2", get("k"), 2_000, resolve));
+    const before = client.counters;
+    equal(before.calls, 1);
+    peer = { ...peer, url: `${url}/moved` };
+    client.onMembership();
+    deepEqual(client.counters, before);
+  } finally {
+    client.close();
+    await shutdown();
+  }
+});
+
 Deno.test("a call arrives unchanged, and so does its answer", async () => {
   const seen: PeerRequest[] = [];
   const put: PeerRequest = {
