@@ -5,9 +5,9 @@
  *
  * It makes two comparisons:
  *
- * - The request rate of a client with `multiplex`, divided by that of a client without it. If
- *   another checkout is named, the second client comes from there. Each client has its own three
- *   nodes.
+ * - The request rate of a client with `multiplex`, divided by that of a client without it. Both use
+ *   the same three nodes, because two clusters differ in speed even if their code is the same. If
+ *   another checkout is named, the second client and three nodes of its own come from there.
  * - The CPU time of the library's single calls, divided by that of plain `node:http`.
  *
  * The two sides of a comparison take turns for nine rounds, with values of 100 bytes. The result is
@@ -35,9 +35,9 @@ if (import.meta.main) {
     await run(Deno.execPath(), ["bundle", "--quiet", source, "-o", join(folder, name)], checkout);
     return `./${name}`;
   };
-  const [own = "", other = own] = checkoutsOf(Deno.args);
+  const checkouts = checkoutsOf(Deno.args);
   const sides = [];
-  for (const [i, checkout] of [own, other].entries()) {
+  for (const [i, checkout] of checkouts.entries()) {
     await bundledNode(checkout);
     const { launchCluster }: Launcher = await import(launcherModule(checkout, "launcher.ts"));
     const cluster = cleanUp.adopt(
@@ -47,6 +47,6 @@ if (import.meta.main) {
     const library = await bundle(checkout, "nodes/client/mod.ts", `client-${i}.mjs`);
     sides.push({ library, nodes: cluster.nodes.map(({ url }) => url) });
   }
-  const turns = await bundle(own, "tools/bench/client_turns.ts", "turns.mjs");
+  const turns = await bundle(checkouts[0] as string, "tools/bench/client_turns.ts", "turns.mjs");
   await run("node", [turns, JSON.stringify(sides)], folder);
 }

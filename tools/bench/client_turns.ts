@@ -1,6 +1,6 @@
 /**
- * The part of the benchmark `client.ts` that runs in Node.js. Its argument is JSON that names two
- * builds of the client library, each with the URLs of its nodes.
+ * The part of the benchmark `client.ts` that runs in Node.js. Its argument is JSON that names one
+ * or two builds of the client library, each with the URLs of its nodes.
  */
 import http from "node:http";
 import process from "node:process";
@@ -86,7 +86,7 @@ async function compare(
   }
 }
 
-const [ours, theirs]: [Side, Side] = JSON.parse(process.argv[2] as string);
+const [ours, theirs = ours]: [Side, Side?] = JSON.parse(process.argv[2] as string);
 const batches = await libraryCaller(ours, true);
 const other = await libraryCaller(theirs, false);
 for (const caller of [batches, other]) {
@@ -94,10 +94,11 @@ for (const caller of [batches, other]) {
   await measure(caller, "put", 64, WARM_UP);
 }
 await compare("operations a second, multiplex over single calls", [batches, other], 64, "rate");
+await compare("operations a second, multiplex over single calls", [batches, other], 1, "rate");
+// This comparison comes last, because it warms up only the nodes of this checkout.
 await compare(
   "CPU time, single calls over node:http",
   [await libraryCaller(ours, false), plainCaller(ours)],
   64,
   "cpu",
 );
-await compare("operations a second, multiplex over single calls", [batches, other], 1, "rate");
