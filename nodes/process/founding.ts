@@ -70,9 +70,9 @@ const LISTEN_MS_MAX = 10_000;
 const CONNECTING_MS_MAX = 60_000;
 
 /**
- * Returns how long a node listens for members before it becomes a candidate, in milliseconds. A
- * member calls each peer that it believes down once in every gossip interval, and an adaptive
- * interval can be four times as long.
+ * Returns how long a node listens for members before it becomes a candidate, in milliseconds. In
+ * every gossip interval, each member calls one of the peers that it believes down, picked at random.
+ * An adaptive interval can be four times as long.
  *
  * If this node needs `connectingMs` to connect, members may need as long. That time is added twice,
  * because a failing attempt may already be under way.
