@@ -57,7 +57,8 @@ function bounds(text: string): Pick<AutoscaleSettings, "nodesMin" | "nodesMax"> 
 
 /**
  * Returns the autoscaler's settings (null without `--autoscale`) and the launch options adjusted to
- * them: a new cluster starts at the minimum size. Exits with 2 if the flags contradict each other.
+ * them: without `--nodes`, a new cluster starts at the minimum size, but with at least N nodes.
+ * Exits with 2 if the flags contradict each other.
  */
 export function withAutoscale(
   launch: LaunchOptions,

@@ -3,11 +3,11 @@
  * with etcd if that is installed. It also measures the speed of the simulator and of the WARS
  * model.
  *
- * The store has three nodes with N=3 and R=W=2, values have 100 bytes, and every acknowledged write
- * is on disk. Puts write new keys, overwrites replace the last version of a key, and gets read keys
- * drawn uniformly. This process generates the load over keep-alive connections, for etcd by gRPC.
- * The table also shows the generator's CPU time, because on a machine with few cores the store has
- * to do without that time.
+ * The store has three nodes with N=3, and every acknowledged write is on disk. By default R=W=2,
+ * and values have 100 bytes. Puts write new keys, overwrites replace the last version of a key, and
+ * gets read keys drawn uniformly. This process generates the load over keep-alive connections, for
+ * etcd by gRPC. The table also shows the generator's CPU time, because on a machine with few cores
+ * the store has to do without that time.
  */
 import { InvalidArgumentError, Option } from "commander";
 import { type ClusterConfig, READ_FANOUTS } from "../lib/dynamo/types/config.ts";

@@ -48,7 +48,7 @@ type Flags = SampleOptions & Partial<Record<Exclude<keyof Question, "p99Ms"> | "
   readonly json?: boolean;
 };
 
-/** The exit code if no cluster meets the targets, or a test run contradicts the advice. */
+/** The exit code if no cluster meets the targets, or a test run fails or contradicts the advice. */
 const EXIT_UNMET = 1;
 
 const NAMES = Object.keys(FLAGS) as (keyof Question)[];
@@ -98,7 +98,8 @@ function givenBy(flags: Flags): Record<string, string> {
     if (text === undefined) continue;
     given[name] = text;
     // A number is a latency spec even if a file has that name. Text with a slash or a file
-    // extension is always a file, as no spec looks like that.
+    // extension is always a file, as no spec looks like that. Other text is a file if one exists
+    // with that name.
     const isFile = /\/|\.[a-z]{3,5}$/.test(text) || (!isQuantity(text) && existsSync(text));
     if (!isLatency(name) || !isFile) continue;
     const { legs, summary } = readSamplesFile(flagOf(name), text, flags);

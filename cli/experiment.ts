@@ -54,7 +54,10 @@ import { SEED_DEFAULT } from "../lib/experiments/questions/plan_file.ts";
 import { sourceOf } from "./experiment/own_file.ts";
 import { partText } from "./experiment/summary_text.ts";
 
-/** The exit code if a check of the experiment fails, or one of its points cannot be computed. */
+/**
+ * The exit code if a check of the experiment fails, one of its points cannot be computed, or a
+ * merge lacks points.
+ */
 const EXIT_CHECKS = 1;
 
 interface Flags extends Omit<RunFlags, "seed">, CurveOptions {

@@ -21,7 +21,7 @@ interface Flags {
   readonly json?: boolean;
 }
 
-/** The result of exploring one scope. */
+/** The result of exploring one *scope*: a small cluster with its operations and possible faults. */
 interface Explored extends Progress {
   readonly scope: string;
   readonly seconds: number;

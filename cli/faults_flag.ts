@@ -1,4 +1,4 @@
-/** The flag `--faults` of the commands that simulate. */
+/** The flag `--faults` of `simulate` and `fuzz`. */
 import { FAULT_NAMES, kindsNamed } from "../lib/faults/fault_aliases.ts";
 import { FAULT_KINDS, type FaultKind } from "../lib/faults/faults.ts";
 import { suggestion } from "../lib/text/suggestion.ts";

@@ -1,7 +1,8 @@
 /**
- * `deno task fuzz`: simulates many seeds, each with its own random cluster, workload and faults. A
- * seed that fails a check is shrunk, drawn and written to files, together with the command that
- * replays it. `fuzz merge` adds up the shards of a run, and reports them as one run.
+ * `deno task fuzz`: simulates many seeds, each with its own random cluster, workload and faults.
+ * The first few seeds that fail a check are shrunk, drawn and written to files, and the command
+ * that replays each is printed. `fuzz merge` adds up the shards of a run, and reports them as one
+ * run.
  */
 import { Option } from "commander";
 import { withDeprecatedFields } from "../lib/deprecated_names.ts";
@@ -40,8 +41,8 @@ interface Flags extends Sweep, ShardFlags {
 /** The number of failing seeds that are shrunk and drawn. The others are only listed. */
 const SHRUNK_MAX = 3;
 /**
- * The first progress report comes after this long at most. By then, enough seeds have run to
- * estimate the remaining time.
+ * The first progress report is due after this long at most, and comes with the next finished seed.
+ * A log would otherwise have no estimate of the remaining time for 30 seconds.
  */
 const FIRST_REPORT_MS = 3_000;
 const SEEDS_MAX = 100_000_000;

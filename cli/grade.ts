@@ -1,6 +1,7 @@
 /**
  * `deno task grade`: grades the work that a class has handed in, and writes the marks as one CSV
- * file. No file is silently skipped: each is either graded, or named in a row that says why not.
+ * file. Apart from hidden files and those that tools add, no file is silently skipped: each is
+ * either graded, or named in a row that says why not.
  *
  * The parts are in `cli/grade`. `students.ts` splits the class's directory into *uploads*, each by
  * one student. `walk.ts` finds out what each file is: *saved work* from the lessons' page, or code
@@ -111,8 +112,8 @@ async function grade(dir: string, flags: Flags, checks: Checks): Promise<void> {
   const { jobs, ambiguities } = jobsFor(uploads, files.flat(), lessons);
   const problems = jobs.filter(({ tasks }) => tasks[0] === FILE_TASK);
   for (const { file } of problems) log(`warning: ${(file as Grade).detail}`);
-  // With nothing to grade, the directory is most likely the wrong one. The command fails here so
-  // that earlier marks are not overwritten.
+  // With nothing to grade, and no zip file that may just be damaged, the directory is most likely
+  // the wrong one. The command fails here so that earlier marks are not overwritten.
   if (
     jobs.length === problems.length &&
     !files.flat().some(({ entry }) => /\.zip\b/i.test(entry.path))

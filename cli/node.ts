@@ -2,9 +2,10 @@
  * Runs one node as a process: `deno task node --id n1 --port 9101`. The flags are in
  * `nodes/config/flag_table.ts`.
  *
- * The node prints one line of JSON on standard output when it is ready, and everything else on
- * standard error. It exits with 0 when told to stop, with 2 when it cannot start as requested, and
- * with 70 after an internal error.
+ * The node prints one line of JSON on standard output when it is ready, and its log on standard
+ * error. It exits with 0 when told to stop, with 2 when it cannot start as requested, and with 70
+ * after an internal error. `--retry-exit-code` sets another code for a failed start that is worth
+ * repeating.
  *
  * SIGHUP ends a process that does not listen for it. So this file listens first, and only then
  * loads the node's modules, which takes most of the start-up time.

@@ -268,7 +268,7 @@ async function predict(coordinator: WarsCoordinator) {
 }
 
 // Without `--coordinator`, two predictions are shown: one for the paper's proxy coordinator, and
-// one for this store's.
+// one for this store's. The second is skipped if Ctrl-C has stopped the first.
 const first = await predict(flags.coordinator ?? "proxy");
 const advised = flags.coordinator === undefined && first.report.trials === flags.trials
   ? await predict(OWN_COORDINATOR)

@@ -66,8 +66,8 @@ export function warnOfUnused(scenario: Scenario, only?: string): void {
 }
 
 /**
- * Exits with 2 if a scenario file's flag comes with any flag that is not listed in `beside`, as the
- * file determines all other settings.
+ * Exits with 2 if a scenario file's flag comes with another flag, as the file determines all
+ * settings. The flags in `beside` and those that say how to read a table are allowed.
  */
 export function requireAlone(command: Command, flag: string, beside: readonly string[]): void {
   const isAllowed = (option: Option) => beside.includes(option.attributeName());

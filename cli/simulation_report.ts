@@ -1,4 +1,6 @@
-/** The text that `simulate` and `fuzz` print. */
+/**
+ * The text that `simulate` and `fuzz` print. `soak --scenario` prints its checks in the same way.
+ */
 import { GUARDS } from "../lib/dynamo/types/guards.ts";
 import type { CheckResult } from "../lib/simulation/checkers/mod.ts";
 import type { RunResult } from "../lib/simulation/run.ts";
@@ -56,7 +58,10 @@ function describeFigures(figures: readonly Row[]): string[] {
   return lines.join().includes("†") ? [...lines, `  ${TOO_FEW_NOTE}`] : lines;
 }
 
-/** Returns a line for each check, followed by its first few violations. */
+/**
+ * Returns a line for each check, followed by its note, its first few violations and excused losses,
+ * and the known holes of the protocol that it has met.
+ */
 export function describeChecks(checks: readonly CheckResult[]): string[] {
   return checks.flatMap((check) => [
     `${verdict(check)} ${check.name.padEnd(22)} ${check.about} ` +

@@ -2,8 +2,8 @@
  * `deno task soak`: tests whether a cluster of real processes keeps acknowledged writes while its
  * nodes are killed, paused and cut off from each other. It also rehearses operators' procedures on
  * nodes that are started without the launcher, and checks each one. Each such fault or procedure is
- * called an *act*, as in `--acts`. Exits with 1 if a write was lost or the cluster did not
- * converge.
+ * called an *act*, as in `--acts`. Exits with 1 if a check fails, as when a write was lost or the
+ * cluster did not converge.
  *
  * With `--scenario`, the faults are not random but come from a file, which `simulate --replay` can
  * also run in virtual time.

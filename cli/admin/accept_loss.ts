@@ -83,6 +83,7 @@ function describe(losses: Losses): string[] {
 /**
  * Tells the members to accept the losses in `plan`, in rounds, until none of those losses is left.
  * Returns the losses that remain, which can only be doubts about disks that the plan did not name.
+ * Throws if progress stalls, or if a range that the plan did not name is lost.
  *
  * Each round surveys the cluster again. A disk may have returned while the operator read the plan,
  * and after a forced removal a range has no owner until a transfer gives it one. More ranges can

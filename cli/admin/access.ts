@@ -55,7 +55,7 @@ export function urls(text: string, earlier: readonly string[] = []): string[] {
   return [...earlier, ...items(text).map(nodeUrl)];
 }
 
-/** Parses an argument as the URL of a node. */
+/** Parses an argument as the URL of a node, and returns it without a trailing slash. */
 export function nodeUrl(text: string): string {
   const url = URL.parse(text);
   if (url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`) {

@@ -54,8 +54,9 @@ export async function change(
     return 0;
   }
   if (!yes) await confirm(access.isJson ? lines : []);
-  // The commit waits for the node to be believed down only with `--yes`. While an operator was
-  // answering the question, the node may really have returned.
+  // The planner refuses the commit while it believes that the dead node is up. With `--yes` the
+  // command waits until that belief has ended. Without `--yes` it does not wait, as the node may
+  // really have returned while the operator was answering the question.
   const commit = () => access.commit(planner.url, act, plan.planId);
   await onceBelievedDown(commit, () => isDead && yes).catch(explainCommit);
   report(access.isJson, { ...plan, committed: true }, [

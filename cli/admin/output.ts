@@ -50,8 +50,8 @@ function columns(): number {
 }
 
 /**
- * Wraps a paragraph into lines, and indents all but the first. A command in backticks stays on one
- * line.
+ * Wraps a paragraph into lines. The first line begins with `indent`, and the others with two
+ * spaces. A command in backticks stays on one line.
  */
 export function wrapped(text: string, indent = "", width: number = columns()): string[] {
   const lines: string[] = [];

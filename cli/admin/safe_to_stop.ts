@@ -13,7 +13,7 @@ export async function safeToStop(access: Access, id: NodeId): Promise<number> {
     access,
     await access.members(),
   );
-  // The id of a node that has left is accepted too: that node still runs, so an operator may ask
+  // The id of a node that has left is accepted too: that node may still run, so an operator may ask
   // before stopping it.
   const hasLeft = cluster.reached.flatMap(({ status }) => status.members)
     .some((member) => member.id === id && member.memberStatus === "left");

@@ -16,7 +16,10 @@ const SILENCE_MS = 10_000;
 
 interface Transfers {
   readonly done: boolean;
-  /** The number of transfers still to be made. A transfer changes one owner of one range. */
+  /**
+   * The number of transfers still to be made. A transfer changes one owner of one range. Once none
+   * is left, {@link readWithCopies} puts the number of ranges still being copied here.
+   */
   readonly left: number;
   /** The transfers that a receiving node has begun. */
   readonly moving: TransfersState["moves"];

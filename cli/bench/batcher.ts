@@ -69,8 +69,8 @@ export class Batcher {
       let status = 200;
       if (keys.length > 1) status = await callTogether(connection, keys, this.data, answer);
       else answer(0, await callAlone(connection, keys[0] as string, this.data));
-      // The connection is reused only after a success: a node that refuses a batch without reading
-      // it closes the connection.
+      // The connection of a refused batch is not reused: a node that refuses a batch without
+      // reading it closes the connection.
       if (status === 200) target.idle.push(connection);
       else connection.close();
     } catch (error) {

@@ -119,13 +119,14 @@ interface Cell {
 }
 
 /**
- * The limit on the total size of the initial keys. With large values, fewer keys are written than
- * `--keys` says.
+ * The default limit on the total bytes of the initial keys of each value size. With large values,
+ * fewer keys are written than `--keys` says.
  */
 const FILL_BYTES_MAX = 256 * 1_048_576;
 const FILL_CLIENTS = 64;
 /**
- * The initial writes have at most this many bytes in flight. With more, requests would time out.
+ * The initial writes and the warm-up have at most this many bytes in flight. With more, requests
+ * would time out.
  */
 const FILL_BYTES_IN_FLIGHT = 4 * 1_048_576;
 const WARM_UP_TURN = 10_000;

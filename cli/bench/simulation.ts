@@ -34,10 +34,14 @@ interface Setting {
   readonly hasWireCheck: boolean;
 }
 
-/** Each measured run follows a warm-up of this many operations, so that the code is compiled. */
+/**
+ * Each measured run follows a warm-up of up to this many operations, so that the code is compiled.
+ */
 const WARM_UP_OPERATIONS = 100_000;
 
-/** Returns the cluster settings to measure, which are those with a target speed in the design. */
+/**
+ * Returns the settings to measure. The cluster of 1,000 nodes gets a twentieth of the operations.
+ */
 function settingsFor(operations: number): Setting[] {
   const few = Math.ceil(operations / 20);
   return [

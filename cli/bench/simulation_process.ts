@@ -7,7 +7,9 @@ import { CACHED_ONLY, childUrl } from "../../nodes/system/installation.ts";
 import type { SimulationRow } from "./simulation.ts";
 
 const PROGRAM = fileURLToPath(childUrl("cli/bench/simulation_program.ts"));
-/** The V8 flags of the tasks `simulate` and `fuzz`, plus access to the garbage collector. */
+/**
+ * The young generation of the tasks `simulate` and `fuzz`, plus access to the garbage collector.
+ */
 const V8_FLAGS = "--v8-flags=--max-semi-space-size=64,--expose-gc";
 
 /**

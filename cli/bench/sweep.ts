@@ -36,19 +36,19 @@ export interface SweepPoint extends BenchRow {
 export type Sweep = Readonly<Record<"sizes" | "clients" | "nodeDown", readonly SweepPoint[]>>;
 
 /**
- * The value sizes at which a node switches to another code path. The sweep measures on both sides
- * of each.
+ * The sizes, in bytes, at which a node has a limit or switches to another code path. The sweep
+ * measures values on both sides of each.
  */
 const THRESHOLD_BYTES = [
   768, // Parsed records are cached up to this size.
-  3_072, // Above this size, gets ask the replicas for brief answers.
+  3_072, // From this size on, a replica's answer to a get may omit the value.
   12_286, // Above this size, values are sent outside the JSON.
   16_384, // The size of a page of the log, and of an HTTP/2 frame.
-  40_960, // Above this size, a record needs several frames.
+  40_960, // The limit of a record's JSON in its frame on the disk.
   65_536, // Larger bodies are streamed, and exceed one value of Deno KV.
   98_304, // Above this size, a value's text lives outside V8's heap.
-  409_600, // Above this size, a write gets a commit of its own.
-  716_800, // Above this size, a write needs several commits.
+  409_600, // The room in a commit while compaction is due.
+  716_800, // The size limit of a commit.
 ];
 
 export const SWEEP_DEFAULTS = {
@@ -75,8 +75,8 @@ const SIZES_CLIENTS = 32;
  */
 const FILL_BYTES_MAX = 8 * 1_048_576;
 /**
- * A point counts as a sudden drop if its throughput, as a share of what a neighbour implies, has a
- * median below `middle` and a third quartile below `high`.
+ * A point counts as a step if its throughput, as a share of what a neighbour implies, has a median
+ * below `middle` and a third quartile below `high`.
  */
 const STEP = { middle: 0.8, high: 0.9 } as const;
 

@@ -1,6 +1,6 @@
 /**
- * The systems to measure: this store and, if it is installed, etcd. Each runs as three processes on
- * loopback with data in a temporary directory.
+ * The systems to measure: this store and, if it is installed, etcd. Each runs on loopback with data
+ * in a temporary directory, by default as three processes.
  */
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import { launchCluster } from "../../cluster/launcher/launcher.ts";
@@ -21,7 +21,8 @@ export interface BenchedSystem {
   readonly hosts: readonly string[];
   readonly pids: readonly number[];
   /**
-   * Sets up the chosen situation, such as killing a node. Called once the initial keys are written.
+   * Kills a node in the situation `node-down`, and directs etcd's load to its leader. Called after
+   * the initial writes and the warm-up.
    */
   afterFill(): Promise<void>;
   close(): Promise<void>;

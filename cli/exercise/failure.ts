@@ -27,7 +27,8 @@ const THROWN = "no-exceptions";
 
 /**
  * Runs the scenario with the student's function. Returns the failed check with a call that shows
- * the cause, or null if nothing fails. If several checks fail, `checker` is preferred.
+ * the cause, or only the call if no check has noticed its wrong result. Returns null if nothing is
+ * wrong. If several checks fail, `checker` is preferred.
  */
 export function failureOf(
   scenario: Scenario,

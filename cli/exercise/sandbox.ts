@@ -11,7 +11,8 @@ import { describeCall, shown, type Step } from "./step.ts";
 
 export interface Limits {
   /**
-   * The folders from which the student's file may import. With "inherit", it may import anything.
+   * The folders from which the student's file may import. With "inherit", it may import whatever
+   * this process may.
    */
   readonly imports: string[] | "inherit";
   /**

@@ -25,7 +25,8 @@ export interface Step {
   scenario(seed: number): Scenario;
   /**
    * Prepares one simulated run with the student's function. If `isStrict` is set, a wrong result
-   * ends the run with an exception, so that the run fails and can be shrunk.
+   * ends the run with an exception, so that the run fails and can be shrunk. The step `cart` is
+   * always strict, and `merge` never.
    */
   attempt(solution: Solution, isStrict: boolean): Attempt;
 }
@@ -124,8 +125,8 @@ export function oneOf<Word extends string>(
 }
 
 /**
- * Returns a scenario of five nodes whose clients compete for two keys, while nodes crash and the
- * network splits.
+ * Returns a scenario of five nodes in which nodes crash and the network splits. Without a
+ * `workload`, four clients compete for two keys.
  */
 export function faultyCluster(seed: number, config: object, workload?: object): Scenario {
   const calm = parseScenario({

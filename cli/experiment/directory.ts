@@ -1,9 +1,9 @@
 /**
- * Reads and writes the directory of an experiment's run. Each finished point is appended to
- * `points.jsonl` at once, so that a stopped run can continue. All other files are made from that
- * file and from the catalogue:
- *
- *     points.jsonl  result.json  rows.csv  <series>.csv  <plot>.svg  report.html  <own name>.json
+ * Reads and writes the directory of an experiment's run. A *point* is one unit of work in the grid
+ * of the experiment. Each finished point is appended to `points.jsonl` at once, so that a stopped
+ * run can continue. All other files are made from that file and from the catalogue: `result.json`,
+ * `rows.csv`, `<series>.csv`, `<plot>.svg`, `report.html`, and the JSON file of a user's own
+ * experiment.
  */
 import { join } from "node:path";
 import { z } from "zod";
@@ -194,7 +194,8 @@ export async function writeReports(
 /**
  * Combines the points of a run's shards. `missing` describes the points that no shard has, or is
  * null if the grid is complete. Throws {@link DirectoryError} if a directory contains no run, if
- * the runs differ in more than their shard, or if a shard is repeated.
+ * the runs differ in more than their shard, if a shard is repeated, or if the experiment's grid has
+ * changed within this release.
  */
 export async function mergeRuns(
   dirs: readonly string[],

@@ -41,8 +41,8 @@ interface Explanation {
 
 const TRACE_ENTRIES_MAX = 20_000;
 /**
- * The diagram ends this long after the last operation or fault. From then on, a run only waits and
- * checks.
+ * The diagram of a scripted run ends this long after the last operation has begun or the last fault
+ * has ended. From then on, a run only waits and checks.
  */
 const TAIL_US = 50_000;
 

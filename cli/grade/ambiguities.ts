@@ -10,8 +10,8 @@ export const isBeside = (file: HandedFile, other: HandedFile) =>
   file.entry.path.startsWith(dirname(other.entry.path) + sep);
 
 /**
- * True if a file outside any student's folder is named after its task, or has the page's default
- * name. Such a file is listed under its own name, which then identifies no student.
+ * True if a file outside any student's folder has no typed name, and is named after its task or has
+ * the page's default name. Its file name then identifies no student either.
  */
 function isNameless({ upload, entry, work, isUnclaimed, solves = [] }: HandedFile): boolean {
   if (upload.student !== "" || work?.name) return false;

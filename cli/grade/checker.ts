@@ -31,8 +31,8 @@ function stop(text: string): never {
  * the steps whose functions the file exports.
  */
 function gradeCode(step: Step | undefined): Grade {
-  // The file may import only from its own folder and from `lib`, so it cannot use another student's
-  // solution.
+  // The file may import only from the student's own folder and from `lib`, so it cannot use another
+  // student's solution.
   const sandbox = new Sandbox({ imports: [resolve(folder), ownPath("lib")], stop });
   const { result, thrown } = sandbox.load(file);
   const solved = LADDER.filter(({ exported }) =>

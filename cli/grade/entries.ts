@@ -65,8 +65,9 @@ export async function onDisk(path: string, skipped: readonly string[], depth = 0
     if (depth > 0 && (await Deno.lstat(path)).isSymlink) {
       const target = await Deno.realPath(path);
       const folder = await Deno.realPath(dirname(path));
-      // A link at the top level is the teacher's, and only must not form a cycle. A student's link
-      // must stay in its folder, or it could lead to another student's work.
+      // A link at the top level is the teacher's, and may lead anywhere but to a folder that
+      // contains it. A student's link must lead to a file in or below the link's folder, or it
+      // could lead to another student's work.
       const isFine = depth === 1 ? !isWithin(folder, target) : isFile && isWithin(target, folder);
       if (!isFine) throw new Error("It is a link, and not to a file in its own folder");
     }

@@ -28,8 +28,8 @@ export interface Job {
  */
 export const FILE_TASK = "file";
 /**
- * Modification times closer than this count as equal, as copying and unpacking give files such
- * times in no useful order.
+ * Modification times closer than this count as equal, as copying and unpacking write files within
+ * moments of each other, in no useful order.
  */
 const SAME_TIME_MS = 60_000;
 
@@ -117,7 +117,8 @@ function byStudent(uploads: readonly Upload[], files: readonly HandedFile[]) {
 
 /**
  * Returns the grading jobs for the class, and warnings about unclear authorship. Every student gets
- * the same rows: those of the lessons, of the exercises, or of both.
+ * the same tasks: those of the lessons, of the exercises, or of both. Files that are not understood
+ * or not graded add rows of their own.
  */
 export function jobsFor(
   uploads: readonly Upload[],

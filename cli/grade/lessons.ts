@@ -66,7 +66,8 @@ export function lessonChecks(lessons: readonly Lesson[]): Map<string, Check> {
     };
     const isForCopy = (entry: Entry | undefined) => isBuiltIn && entry?.own === true;
     // The student's first answer counts, as later ones were given after seeing the run. An answer
-    // that the question does not offer is skipped: it was given to another lesson with this id.
+    // that the question does not offer was given to another lesson with this id, and counts only if
+    // no answer fits.
     const fits = (entry: Entry) => indexOfAnswer(question, entry.answer) >= 0;
     const first = ({ answers }: SavedWork) =>
       entriesForLesson(answers).find(fits) ?? entriesForLesson(answers)[0];

@@ -31,8 +31,9 @@ export interface Upload {
  */
 const MOODLE = /^(?<student>[^/]+)_(?<id>\d+)_assignsubmission_[a-z]+_?(?<name>.*)$/s;
 /**
- * Matches Canvas's file names, such as `byronada_LATE_401_8801_quorum.ts`. The numbers must have at
- * least three digits and not be a year, so that a date in a name does not match.
+ * Matches Canvas's file names, such as `byronada_LATE_401_8801_quorum.ts`. Both numbers must have
+ * at least three digits, and the second must not be a year, so that a date in a name does not
+ * match.
  */
 const CANVAS =
   /^(?<student>[^_/]+(_[^\d_/]+)*?)(_LATE|[_-]late)?_(?<id>\d{3,})_((?!20\d\d_)(?<serial>\d{3,})_|(?=(text|link)\.html))(?<name>.+)$/s;

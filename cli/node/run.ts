@@ -130,7 +130,7 @@ function start(): NodeControls | null {
 }
 
 /**
- * Joins the cluster if the flags ask for that and the node is not a member yet. Otherwise logs how
+ * If the node is not a member, joins the cluster if the flags ask for that, and otherwise logs how
  * the node can be added. Also logs when the node later leaves or is removed.
  */
 async function joinIfAsked(node: RunningNode, flags: NodeFlags, log: NodeLog): Promise<void> {

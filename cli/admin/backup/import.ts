@@ -201,10 +201,10 @@ async function check(input: Input, target: Settings, choice: KeyChoice): Promise
 }
 
 /**
- * Returns why the key's siblings are too many or too large for the target cluster, or null if they
- * fit. Merges between replicas can take a key past the limits of its own cluster. Such a key must
- * not block the import of a backup, so it is refused only if the target's limit is lower than the
- * source's.
+ * Returns why the key's siblings are too many or too large for the target cluster, or null if the
+ * key may be imported. Merges between replicas can take a key past the limits of its own cluster.
+ * Such a key must not block the import of a backup, so it is refused only if the target's limit is
+ * lower than the source's.
  */
 function siblingMismatch(
   { key, siblings }: KeyVersions,

@@ -1,6 +1,6 @@
 /**
  * Reads and writes records directly at all their owners, for an import. A record is done when W
- * owners have answered for it.
+ * owners have answered for it, or all of them if it has fewer.
  *
  * Each attempt counts the owners in one view of the ring, so that a former owner and its successor
  * are never counted as two copies. A merge is idempotent, so a record that has failed is simply
@@ -53,8 +53,8 @@ export class OwnerClient {
    */
   readonly behind = new Map<NodeId, { readonly keys: number; readonly reason: string }>();
   /**
-   * The members that have failed to answer. Each is skipped until `retryAtMs`, unless a quorum
-   * needs it.
+   * The members that have failed to answer. Each is skipped until `retryAtMs`, except in the
+   * retries for records that have missed their quorum.
    */
   private readonly silent = new Map<NodeId, { reason: string; retryAtMs: number }>();
   private turn = 0;

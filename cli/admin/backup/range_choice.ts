@@ -46,7 +46,8 @@ export class RangeChoice {
     this.doubtful = new Set(situation.losses.doubtful.starts);
     this.chosen = new Set([...situation.losses.lost.starts, ...isOutdated ? [] : this.doubtful]);
     // A range can come into doubt only if at least two owners' disks may be missing, and can be
-    // lost only if all its owners' disks may be.
+    // lost only if all its owners' disks may be. An outdated file fills only lost ranges, so then a
+    // possible doubt does not count.
     const disksForDoubt = isOutdated ? Infinity : W_MIN;
     const mayBeChosen = (range: RangeView): boolean =>
       situation.unreliableOwnersOf(range).length >= Math.min(disksForDoubt, range.primaries.length);

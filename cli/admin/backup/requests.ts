@@ -34,7 +34,10 @@ export async function askMember<R extends Extract<keyof NodeApi, `${string} /bac
     : answer;
 }
 
-/** Returns the versions that the member holds of each key, or the error if the request fails. */
+/**
+ * Returns the versions that the member holds of each key, with digests in place of values, or the
+ * error if the request fails. A key's entry is null if the member cannot read its record.
+ */
 export async function askVersions(
   access: BackupClient,
   member: NodeAddress,

@@ -87,8 +87,8 @@ export class RingReader {
       const end = pages.map(({ end }) => end === null ? RING : pointOf(end)).reduce(min, to);
       const gaps = gapsIn(pages, from, end);
       const [gap] = gaps;
-      // With `--partial`, only the first gap is waited for. Waiting at each gap would take hours in
-      // a large cluster.
+      // With `--partial`, only the first gap is waited for, unless no member answers at all.
+      // Waiting at each gap would take hours in a large cluster.
       if (gap !== undefined && (this.gaps.length === 0 || pages.length === 0)) {
         // A gap may close by itself: a range briefly has no complete owner while it moves or a
         // member restarts.
@@ -179,7 +179,7 @@ export class RingReader {
 
   /**
    * Merges the members' pages up to the position `end`, and records the members whose data may be
-   * missing.
+   * missing. Without `--partial`, throws for a damaged record that has no other copy.
    */
   private merged(pages: readonly RecordPage[], end: bigint): KeyVersions[] {
     const last = toPosition(end);
