@@ -40,16 +40,13 @@ export function zonesOf(nodes: number, zones: number): string[] {
 export function answerFor(advice: Advice): string {
   const { best, alternatives, withOwners, question } = advice;
   const { zones, survive } = question;
-  const routed = withOwners &&
-    `let clients ask the owners, as the client library can (--routing owners): ${
-      nameOf(withOwners)
-    } then have a p99 of ${formatMs(p99Of(withOwners.calm, question))}`;
+  const routed = withOwners && routingAdvice(withOwners, question);
   if (best !== null) {
     const { nodes, n, r, w, sloppy } = best;
-    return `Use ${plural(nodes, "node")}${zones > 1 ? ` in ${zones} zones` : ""} with N=${n}, ` +
-      `R=${r}, W=${w} and ${sloppy ? "sloppy" : "strict"} quorums.${
-        routed ? ` Or ${routed}.` : ""
-      }`;
+    const where = zones > 1 ? ` in ${zones} zones` : "";
+    const alternative = routed ? ` Or ${routed}.` : "";
+    return `Use ${plural(nodes, "node")}${where} with N=${n}, R=${r}, W=${w} and ` +
+      `${sloppy ? "sloppy" : "strict"} quorums.${alternative}`;
   }
   const fewest = alternatives[0]?.misses.length;
   const ways = alternatives.filter(({ misses }) => misses.length === fewest)
@@ -59,6 +56,12 @@ export function answerFor(advice: Advice): string {
     ? ", as surviving a zone takes three. Ask again with three zones; or"
     : ":";
   return `No cluster meets all targets${why} ${[...new Set(ways)].join("; or ")}.`;
+}
+
+function routingAdvice(withOwners: Candidate, question: Question): string {
+  const p99 = formatMs(p99Of(withOwners.calm, question));
+  return "let clients ask the owners, as the client library can (--routing owners): " +
+    `${nameOf(withOwners)} then have a p99 of ${p99}`;
 }
 
 /**
@@ -121,9 +124,9 @@ function costs(best: Candidate, { predict, question }: Advice): SummaryPart {
     ...best.w === 1 ? ["With W=1, one lost disk loses the writes that only it has stored."] : [],
     ...best.grown ? ["Fewer nodes would carry the load, but their queues miss the p99."] : [],
     ...removed === null ? [] : [
-      `If a lost node is removed and not replaced, the others of its zone use ${
-        formatShare(removed.requests)
-      } of their rate and ${formatShare(removed.keys)} of their keys.`,
+      "If a lost node is removed and not replaced, the others of its zone use " +
+      `${formatShare(removed.requests)} of their rate and ` +
+      `${formatShare(removed.keys)} of their keys.`,
     ],
     ...p99Ms !== "" && p99Of(during, question) > Number(p99Ms)
       ? [`During the failure, p99 is above your ${formatSpan(Number(p99Ms))}.`]
@@ -146,11 +149,11 @@ function missOf(target: Target, candidate: Candidate, { question }: Advice): str
       return `the limit of ${CLUSTER_NODES_MAX} nodes`;
     case "p99":
       return `a p99 of ${formatSpan(Number(p99Ms))}`;
-    case "fresh":
+    case "fresh": {
       if (candidate.calm.fresh < fresh) return `${percent(fresh)} fresh reads`;
-      return `${percent(fresh)} fresh reads: ${
-        fresh < 1 ? "too few trials to be sure" : "no guarantee"
-      }`;
+      const reason = fresh < 1 ? "too few trials to be sure" : "no guarantee";
+      return `${percent(fresh)} fresh reads: ${reason}`;
+    }
     case "survive": {
       const loses = failureEffectOf(candidate, survive, zones) === "loses";
       const stops = `cannot serve requests${candidate.sloppy ? " once no stand-in can help" : ""}`;
@@ -179,27 +182,30 @@ function relaxationFor(target: Target, candidate: Candidate, question: Question)
 export function assumptionsFor({ question }: Advice): string[] {
   const { rate, puts, routing, nodeRate, nodeKeys, zones, zoneLatency, survive } = question;
   const between = zonesAssumption(zones, zoneLatency);
+  const afterFailure = survive === "none" ? "" : " after the failure";
+  const afterRemoval = zones > 1 && survive !== "none"
+    ? `, or ${percent(REMOVED_LOAD_MAX)} of its rate after a removal`
+    : "";
+  const loadCommand = commandLine(
+    `load URL… --clients 64 --workload ${workloadFor(puts)} --value-bytes SIZE`,
+  );
+  const whomClientsAsk = routing === "any"
+    ? "Clients ask any running node, which forwards to an owner"
+    : 'Clients ask an owner (routing: "partition-aware"), which may be in another zone than they are';
   return [
-    `A node sustains ${formatCount(nodeRate)} requests a second and ${
-      plural(nodeKeys, "key")
-    }, and uses at most ${percent(LOAD_MAX)} of either` +
-    `${survive === "none" ? "" : " after the failure"}${
-      zones > 1 && survive !== "none"
-        ? `, or ${percent(REMOVED_LOAD_MAX)} of its rate after a removal`
-        : ""
-    }. The headroom must also cover forwards, which add up to a quarter to the work, and the ring, whose busiest node can have an eighth more. N above 3 costs N/3 times as much, and N up to ${COPIES_MAX} is tried.`,
+    `A node sustains ${formatCount(nodeRate)} requests a second and ${plural(nodeKeys, "key")}, ` +
+    `and uses at most ${percent(LOAD_MAX)} of either${afterFailure}${afterRemoval}. ` +
+    "The headroom must also cover forwards, which add up to a quarter to the work, and the ring, " +
+    "whose busiest node can have an eighth more. N above 3 costs N/3 times as much, and N up to " +
+    `${COPIES_MAX} is tried.`,
     `Of the ${plural(rate, "request")} a second, ${percent(puts)} are puts, spread over many keys.`,
-    `The size of values and the speed of disks are not modelled, and count only through a node's rate. To measure that, start three nodes with 3/2/2 on machines of your kind, run "${
-      commandLine(`load URL… --clients 64 --workload ${workloadFor(puts)} --value-bytes SIZE`)
-    }", and give a third of its rate as --node-rate.`,
-    `${
-      routing === "any"
-        ? "Clients ask any running node, which forwards to an owner"
-        : 'Clients ask an owner (routing: "partition-aware"), which may be in another zone than they are'
-    }. Times count from that node, and include messages and the nodes' queues.${between}`,
-    `Latency and freshness are drawn ${
-      formatCount(TRIALS)
-    } times (WARS with forwards and queues). Their targets hold in calm.`,
+    "The size of values and the speed of disks are not modelled, and count only through a node's " +
+    "rate. To measure that, start three nodes with 3/2/2 on machines of your kind, run " +
+    `"${loadCommand}", and give a third of its rate as --node-rate.`,
+    `${whomClientsAsk}. Times count from that node, and include messages and the nodes' queues.` +
+    between,
+    `Latency and freshness are drawn ${formatCount(TRIALS)} times ` +
+    "(WARS with forwards and queues). Their targets hold in calm.",
     ...survive === "none" ? [] : [
       "Lost machines refuse connections, and clients fail over. Requests in progress on them can end without a result, and silent machines delay requests until gossip has noticed them.",
     ],

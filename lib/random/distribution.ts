@@ -59,10 +59,9 @@ export function empiricalDistribution(name: string, samples: ArrayLike<number>):
   const kept = Float64Array.from(samples);
   kept.forEach((sample, i) => {
     if (Number.isFinite(sample) && sample >= 0) return;
+    const which = `sample ${i + 1} of '${name}'`;
     throw new RangeError(
-      `Cannot use sample ${
-        i + 1
-      } of '${name}': it must be a latency of 0 ms or more: it is ${sample}`,
+      `Cannot use ${which}: it must be a latency of 0 ms or more: it is ${sample}`,
     );
   });
   return distributionOf({ kind: "empirical", name, samples: kept });

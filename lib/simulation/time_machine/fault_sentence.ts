@@ -104,11 +104,10 @@ function whatHappens(fault: Fault): string {
       return `${messages(fault)} are limited to ${fault.bytesPerSecond} bytes a second`;
     case "clog":
       return `${messages(fault)} ${CUTS.hold}`;
-    case "partition":
-      return `the network is split into ${
-        listed(fault.groups.map((ids) => `{${ids.join(", ")}}`))
-      }` +
-        `: messages between them ${CUTS[fault.how]}`;
+    case "partition": {
+      const sides = listed(fault.groups.map((ids) => `{${ids.join(", ")}}`));
+      return `the network is split into ${sides}: messages between them ${CUTS[fault.how]}`;
+    }
     case "partition-oneway":
       return `${messages(fault)} ${CUTS[fault.how]}`;
     case "flapping":
@@ -128,11 +127,11 @@ function whatHappens(fault: Fault): string {
       return `${fault.node} needs ${formatSpan(fault.stepMs)} for every event`;
     case "wipe":
       return `${fault.node} loses its disk, and is down for at least ${formatSpan(fault.downMs)}`;
-    case "restore":
+    case "restore": {
+      const partOf = fault.name ? `, as part of "${fault.name}"` : "";
       return `${fault.node} stops and comes back after ${formatSpan(fault.downMs)} with a backup ` +
-        `from ${formatSpan(fault.agoMs)} earlier${
-          fault.name ? `, as part of "${fault.name}"` : ""
-        }`;
+        `from ${formatSpan(fault.agoMs)} earlier${partOf}`;
+    }
     case "disk-slow":
       return `the disk of ${fault.node} takes ${rounded(fault.factor)} times as long`;
     case "disk-failing": {
@@ -151,11 +150,11 @@ function whatHappens(fault: Fault): string {
       return `An operator asks ${fault.node} to compare its data with the other owners`;
     case "accept-loss":
       return "An operator accepts the loss of the ranges that are lost or in doubt";
-    case "disk-corrupt":
-      return `${
-        fault.records === 1 ? "A record becomes" : `Up to ${fault.records} records become`
-      } ` +
-        `unreadable on the disk of ${fault.node}`;
+    case "disk-corrupt": {
+      const { records, node } = fault;
+      const subject = records === 1 ? "A record becomes" : `Up to ${records} records become`;
+      return `${subject} unreadable on the disk of ${node}`;
+    }
     case "clock-skew":
       return `the clock of ${fault.node} is ${formatSpan(Math.abs(fault.byMs))} ` +
         (fault.byMs < 0 ? "behind" : "ahead");

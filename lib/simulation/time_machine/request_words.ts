@@ -28,9 +28,8 @@ export class RequestWords {
     if (name === undefined || operation.kind === "delete" || operation.kind === "list") {
       return valueNames.labelOf(operation);
     }
-    return `${name}’s ${
-      operation.kind === "get" ? "read" : `write of ${this.values([operation.id])}`
-    }`;
+    const request = operation.kind === "get" ? "read" : `write of ${this.values([operation.id])}`;
+    return `${name}’s ${request}`;
   }
 
   writer({ client, id }: Operation): string {
