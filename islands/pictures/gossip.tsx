@@ -34,7 +34,7 @@ interface Belief {
    */
   readonly heartbeat: number;
   readonly isLatest: boolean;
-  /** This node's suspicion of the subject. NaN if gossip is off. */
+  /** This node's suspicion of the subject. NaN if it has none, as when gossip is off. */
   readonly phi: number;
 }
 

@@ -57,7 +57,10 @@ export interface Trees {
   readonly comparison: Comparison | undefined;
   readonly hashCount: number;
   readonly crossings: Comparison["crossings"];
-  /** When the key's copies last came to differ, in virtual µs, or -1. See {@link changedAt}. */
+  /**
+   * When a write or a disk fault last changed the key's copies, in virtual µs, or -1. See
+   * {@link changedAt}.
+   */
   readonly since: number;
 }
 
@@ -126,8 +129,8 @@ export function treeStepsOf(run: RunView, key: string): number[] {
 }
 
 /**
- * Returns the last time up to `at` when a write or an owner's disk fault made the key's copies
- * differ, or -1.
+ * Returns the last time up to `at` when the key was written or a fault destroyed data on an owner's
+ * disk, or -1. Either can make the key's copies differ.
  */
 function changedAt(
   { replication, scenario }: RunView,

@@ -25,8 +25,8 @@ export interface DrawnVersion {
   /** The chip of the first version that replaces this one, if any does. */
   readonly replacedBy: Chip | undefined;
   /**
-   * The list indexes of the versions that this version's writer had read. They are all lower than
-   * its own index.
+   * The list indexes of the versions that this version's writer had read, except those that another
+   * parent had already seen. They are all lower than its own index.
    */
   readonly parents: readonly number[];
 }

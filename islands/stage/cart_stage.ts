@@ -129,7 +129,7 @@ export class CartStage {
 
   /**
    * Runs the same actions with changed knobs. If the last action is a shopper's request, it is
-   * played again.
+   * played again, unless the run has background traffic.
    */
   turn(turn: Partial<Knobs>): void {
     this.whenReady((run) => {
@@ -143,7 +143,10 @@ export class CartStage {
     });
   }
 
-  /** Adds an action at the current time. Any later actions of the plot are dropped. */
+  /**
+   * Adds an action at the time that {@link timeFor} chooses, and drops any later actions. If the
+   * run would be too long, it sets `notice` instead.
+   */
   act(kind: Act["kind"], of = ""): void {
     this.whenReady((run) => {
       const atMs = Math.floor(this.timeFor(of, run) / 1_000) + 1;

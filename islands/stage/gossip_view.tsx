@@ -9,7 +9,7 @@ import { Caption, type ViewProps } from "./view_parts.tsx";
 
 /**
  * Returns the node that the view asks about: the selected one, or else the one that the latest
- * fault has hit.
+ * fault has hit, or else the third node.
  */
 function subjectOf({ stage, run, frame }: ViewProps): string {
   const hit = run.scenario.faults.filter(({ atMs }) => atMs * 1_000 <= frame.at)

@@ -36,8 +36,8 @@ export function Knobs({ stage, hasDrawer }: KnobProps & { readonly hasDrawer: bo
   const isQuorums = view === "quorums";
   const isHashing = view === "hashing";
   const isTrees = view === "anti-entropy";
-  // The gossip view offers a join only during a split. Otherwise all nodes hear of it at once,
-  // without gossip.
+  // With the drawer closed, the gossip view offers a join only during a split. Without a split, all
+  // nodes hear of a join at once, and not by gossip.
   const hasJoin = isHashing || hasDrawer || (view === "gossip" && isSplit);
   return (
     <div class="knobs">

@@ -141,8 +141,8 @@ export function readPlot(query: string): Plot {
     }
     turn[name] = Number(text);
   }
-  // A link gets other keys only if it asks for them, because they would change its run's random
-  // latencies.
+  // A link with actions gets other keys only if it asks for them, because they would change its
+  // run's random latencies.
   const isFresh = ["acts", ...Object.keys(FIRST_PLOT.knobs)].every((name) => !given.has(name));
   const switches = { sloppy: true, stock: !given.has("acts"), stored: isFresh };
   for (const [name, assumed] of Object.entries(switches)) {

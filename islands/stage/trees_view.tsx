@@ -4,8 +4,8 @@ import { describeTrees, treesOf } from "../pictures/trees.ts";
 import { Caption, type ViewProps } from "./view_parts.tsx";
 
 /**
- * Draws the trees. While no comparison runs, the caption also says what last made them differ or
- * agree.
+ * Draws the trees. While no comparison is shown, the caption begins with the latest event of the
+ * key or the cluster, which may explain why the trees differ or agree.
  */
 export function TreesPicture({ run, frame, item, news }: ViewProps) {
   // Nothing is drawn until the frame for a newly chosen key has arrived.

@@ -70,7 +70,10 @@ export function ViewPanel(props: RunViewProps) {
   return Part === undefined ? null : <AtInstant {...props} side="main" Part={Part} />;
 }
 
-/** Renders a view at the current frame. Only this component is re-rendered while the run plays. */
+/**
+ * Renders a view at the current frame. It is its own component, so that the tabs around it are not
+ * re-rendered while the run plays.
+ */
 function AtInstant(
   { Part, ...props }: RunViewProps & { readonly Part: Part; readonly side: Side },
 ) {

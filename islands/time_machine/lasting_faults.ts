@@ -1,6 +1,6 @@
 /**
  * Turns the actions of a node's menu and of the split button into faults that last until another
- * action ends them.
+ * action ends them. Only a wiped node starts again by itself.
  */
 import type { NodeAct } from "../../components/stage/node_acts.ts";
 import { DURATION_MS_MAX, endOf, type Fault, isStopped } from "../../lib/faults/faults.ts";

@@ -25,7 +25,10 @@ export interface LinkedRun {
   readonly key?: string;
 }
 
-/** The longest fragment that is generated. Browsers and chat programs truncate longer links. */
+/**
+ * The default limit on a fragment's length. Longer links may be truncated when they are pasted into
+ * a browser or a chat program.
+ */
 export const LINK_CHARACTERS_MAX = 8_192;
 const RUN = "#run=";
 const QUESTION = "#question=";
@@ -50,8 +53,8 @@ export function linkLesson(lesson: unknown): Promise<string | null> {
 }
 
 /**
- * Returns the unvalidated lesson in a URL fragment, or null if it has none. Throws {@link
- * LinkError} if it is damaged.
+ * Returns the unvalidated lesson in a URL fragment, or null if it has none. If the fragment is
+ * damaged, it throws {@link LinkError}.
  */
 export function readLinkedLesson(fragment: string): Promise<unknown> {
   return unpacked(LESSON, fragment);

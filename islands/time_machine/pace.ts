@@ -51,8 +51,9 @@ export function paceOf(run: RunView, stops: readonly number[], totalMs: number):
 }
 
 /**
- * Returns a pace that is slow for the messages that `isFollowed` selects, and skips all other time.
- * After a stop for which `isLively` is true, that other time passes at a steady speed instead.
+ * Returns a pace that is slow for the messages that `isFollowed` selects, and cuts each wait
+ * between them to at most `WAIT_MS`. After a stop for which `isLively` is true, the waits pass at a
+ * steady speed instead.
  */
 export function paceFollowing(
   run: RunView,

@@ -73,7 +73,10 @@ export interface Payload {
   readonly key: string | null;
   /** The id of the client request that the message serves, or 0 for repairs and handoffs. */
   readonly operation: number;
-  /** The ids of the puts whose versions the message carries. A tombstone has the id 0. */
+  /**
+   * The ids of the puts whose versions the message carries. The id is 0 for a tombstone, and for a
+   * value that no put of this run wrote.
+   */
   readonly writes: readonly number[];
 }
 

@@ -132,8 +132,8 @@ export class Scenes {
   }
 
   /**
-   * Returns the requests whose quorums are drawn: at most two, the latest of each client, once at a
-   * coordinator.
+   * Returns the requests whose quorums are drawn: the last two of those listed in `only`, or else
+   * of each client's latest. A request is drawn only once it has reached a coordinator.
    */
   private shownRequests(at: number, only: readonly number[] | undefined): OperationView[] {
     const begun = this.requests.filter(({ id, startedAt }) =>

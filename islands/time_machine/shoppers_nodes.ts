@@ -12,7 +12,7 @@ import { LastingFaults } from "./lasting_faults.ts";
 /**
  * Returns the node that a shopper asks. Ann starts at the cart's first owner and Bob at its last,
  * and each takes the next running node. In a split, Ann stays on the near side and Bob on the far
- * side. `order` is the cart's preference list.
+ * side, as long as a node runs there. `order` is the cart's preference list.
  */
 export function nodeOfShopper(
   shopper: string,

@@ -50,7 +50,11 @@ export class Address {
     await editor.show(question, run);
   }
 
-  /** Shows the question of the current history entry or URL. Returns false if neither has one. */
+  /**
+   * Shows the question of the current history entry or URL. Returns false if neither has one. A
+   * damaged link only sets `note`, and the result then says whether the editor already has a
+   * question.
+   */
   private async show(): Promise<boolean> {
     const entry: HistoryEntry | null = history.state;
     try {

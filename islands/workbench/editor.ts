@@ -150,8 +150,8 @@ export class Editor {
   }
 
   /**
-   * Removes a fault, and the settings that the fault menu adds with faults. The user may have
-   * chosen those settings, so a note lists them.
+   * Removes a fault. If it was the only one, the settings that the fault menu adds go too. The user
+   * may have chosen those settings, so a note lists them.
    */
   removeFault(index: number): Promise<void> {
     const earlier = this.flat.value;

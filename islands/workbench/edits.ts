@@ -71,8 +71,9 @@ export function suggestionsOf(
 }
 
 /**
- * Returns the question with the control's field set to `given`. An empty list restores the default,
- * and several values vary the field. `scenario` is the question's scenario with all defaults.
+ * Returns the question with the control's field set to `given`. An empty list sets the control's
+ * `emptyValue`, or else restores the default. Several values vary the field. `scenario` is the
+ * question's scenario with all defaults.
  */
 export function withValues(
   question: Question,

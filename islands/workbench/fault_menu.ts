@@ -45,8 +45,8 @@ interface MenuEntry {
    */
   readonly figure: Figure;
   /**
-   * The settings to add with the fault, by path. They do not overwrite what the question already
-   * sets.
+   * The settings to add with the fault, by path. They do not overwrite a value that the question
+   * already sets, unless it is 0 or false.
    */
   readonly needs?: Question;
 }
@@ -133,8 +133,8 @@ function startAfterPreload(question: Question, checked: Checked | null): number 
 }
 
 /**
- * Removes a fault and its spare node. Removing the last fault also removes the settings that the
- * menu adds.
+ * Removes a fault and its spare node. If no fault remains, it also removes each setting that has
+ * the value that the menu gives it.
  */
 export function withoutFault(question: Question, index: number): Question {
   const spare = listOf(question.faults)[index]?.by;

@@ -8,8 +8,8 @@ import { listOf, plainPath, type Question, variedOf, without } from "./question.
 /** The latency distribution. The user selects it like a figure, but its plot has its own x axis. */
 export const DISTRIBUTION = "distribution";
 /**
- * The number of runs that an edited question gets: few enough to be quick, and enough for error
- * bars.
+ * The number of runs that an edited question gets unless it sets its own: few enough to be quick,
+ * and enough for error bars.
  */
 export const RUNS = 5;
 
@@ -147,8 +147,8 @@ export function withAxis(question: Question, x: string): Question {
 
 /**
  * Adapts the plots to a change of the varied fields since `earlier`. Plots stop referring to fields
- * that are not varied. If a field becomes varied and no plot has an x axis for it, such a plot is
- * made.
+ * that are not varied. If a field becomes varied while only distributions are plotted, a plot of
+ * one figure replaces them, so that the field has an x axis.
  */
 export function withFittingPlots(question: Question, earlier: Question): Question {
   const added = variedOf(question).find(([path]) => !pathNamed(earlier, path));

@@ -52,7 +52,8 @@ export function withVaried(question: Question, varied: readonly VariedField[]): 
 }
 
 /**
- * Returns the values of a field: none if it is left at its default, and several if it is varied.
+ * Returns the values of a field: several if it is varied, and none if it is left at its default.
+ * Objects and null are left out.
  */
 export function valuesAt(question: Question, path: string): Value[] {
   return [objectOf(question.vary)[path] ?? valueAt(question, path)].flat()

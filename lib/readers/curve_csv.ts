@@ -63,9 +63,10 @@ const SUFFIX =
 const EXPONENTS: Readonly<Record<string, string>> = { k: "e3", m: "e6", g: "e9", b: "e9" };
 
 /**
- * Reads the text of a file as a load curve. `about` tells the user what was read. Throws a {@link
- * RangeError} with the file's name, the line and the reason. Its `cause` is the {@link LineError},
- * if there is one.
+ * Reads the text of a file as a load curve. `about` tells the user what was read.
+ *
+ * Throws a {@link RangeError} with the file's name and the reason. If a {@link LineError} was its
+ * `cause`, it also names the line.
  */
 export function readCurveCsv(
   text: string,
@@ -311,8 +312,8 @@ function timedPoints(
 }
 
 /**
- * Returns the points oldest first, reversing a table that lists the newest first. Throws {@link
- * LineError} if the times are in neither order.
+ * Returns the points oldest first, reversing a table that lists the newest first. If the times are
+ * in neither order, it throws {@link LineError}.
  */
 function inOrder(points: readonly Timed[]): readonly Timed[] {
   if (points.every(({ time }, i) => time < (points[i - 1]?.time ?? Infinity))) {

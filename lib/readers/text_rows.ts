@@ -30,8 +30,8 @@ export function unixText(text: string): string {
 }
 
 /**
- * Splits a text into rows of cells. The borders of a Markdown table are removed. Throws {@link
- * LineError} for malformed quotes.
+ * Splits a text into rows of cells. The borders of a Markdown table are removed. For malformed
+ * quotes or too many columns, it throws {@link LineError}.
  */
 export function rowsOf(text: string, separator: string): Iterable<CsvLine> {
   if (separator === "|") return rowsIn(text.replace(/^[-=+:| ]+$|^ *\||\| *$/gm, ""), "|");

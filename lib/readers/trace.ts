@@ -18,8 +18,8 @@ import { VALUE_BYTES_MIN } from "../simulation/workload/workload_plan.ts";
 
 const ROWS_MAX = 1_000_000;
 /**
- * The most bytes that all writes of a trace may add up to. A run that keeps the checkers' record
- * holds every written value in memory.
+ * The most bytes that all writes of a trace may add up to; the value size is lowered to fit. A run
+ * that keeps the checkers' record holds every written value in memory.
  */
 const WRITTEN_BYTES_MAX = 1e9;
 

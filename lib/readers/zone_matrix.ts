@@ -59,8 +59,9 @@ const SHORT_UNIT = /(?<![\p{L}\d]|\d )([mnµμ]s|([Mm]illi|[Mm]icro|[Nn]ano)seco
 
 /**
  * Reads a matrix of latencies. `are` is the user's statement of whether they are round trips. In
- * the result, `fields.zones` has one-way latencies in ms. Throws {@link LineError} or {@link
- * RangeError}.
+ * the result, `fields.zones` has one-way latencies in ms.
+ *
+ * Throws {@link LineError} or {@link RangeError}.
  */
 export function readZoneMatrix(
   text: string,

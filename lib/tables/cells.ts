@@ -64,7 +64,8 @@ export function markShownIn(texts: readonly string[]): DecimalMark | undefined {
 
 /**
  * Returns the decimal mark with which to read a column's ambiguous numbers, such as 1,250 and
- * 1.250. Throws {@link LineError} if the column does not make that clear.
+ * 1.250. If the column's other numbers do not show the mark, it is guessed from the separator and
+ * the kind of data. Throws {@link LineError} if neither reading is the likelier one.
  */
 export function markOf(
   cells: readonly { line: number; digits: string }[],

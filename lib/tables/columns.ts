@@ -16,7 +16,7 @@ export interface Column {
   readonly first: readonly string[];
   /**
    * Set if this is one metric of a *long* table, which has a row for each metric instead of a
-   * column. The metric's rows are those whose cell at `index` is `name`.
+   * column. The metric's rows are those whose cell at `series.index` is `series.name`.
    */
   readonly series?: { readonly index: number; readonly name: string };
 }
@@ -36,8 +36,8 @@ export interface Subject {
    */
   readonly names: readonly Test[];
   /**
-   * Tests for a column that seems to hold something else. Such a column is chosen only if there is
-   * no other.
+   * Tests for a column that seems to hold something else. Such a column is chosen only if it passes
+   * a test of `names`, or is the only column of numbers.
    */
   readonly isOther: Test;
   /** Tests for a column that is never chosen unless the user names it. */
@@ -75,8 +75,8 @@ export function columnsOf(table: Table): Column[] {
 }
 
 /**
- * Returns a column's cell in a row, or null if the column has no value there. Throws {@link
- * LineError} if the row has more cells than the header.
+ * Returns a column's cell in a row, or null if the column has no value there. If the row has more
+ * cells than the header, it throws {@link LineError}.
  */
 export function cellOf({ head }: Table, { line, cells }: CsvLine, column: Column): string | null {
   // A row that is longer than the header is refused, because the extra cell is often the second
@@ -160,7 +160,7 @@ export function chooseColumn(
 ): { readonly column: Column; readonly notes: readonly string[] } {
   const numeric = columns.filter((column) => column.series !== undefined || isNumeric(column));
   const allowed = numeric.filter((column) => !subject.isNever(column));
-  // An error suggests only columns that would give a correct result.
+  // An error offers the user a choice only among columns that `isNever` does not rule out.
   const refuse = (reason: string, among = allowed): never => {
     if (among.length > 0) {
       throw new LineError(lineOf(table), `${reason} ${listOf(among)}`, "column");

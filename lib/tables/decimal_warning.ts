@@ -11,7 +11,7 @@ export interface NumberCell {
   readonly digits: string;
 }
 
-/** The hints about a file's decimal mark, apart from the numbers that are being read. */
+/** The clues to a file's decimal mark, apart from the numbers that are being read. */
 export interface Evidence {
   /** The decimal mark that the user has stated, if any. */
   readonly decimal?: DecimalMark | undefined;

@@ -1,4 +1,7 @@
-/** The options, results and errors that the readers of latency files share. */
+/**
+ * The options and the error that the readers of users' files share, and the result of reading
+ * latencies.
+ */
 import type { TimeUnit } from "../random/duration.ts";
 import type { Leg } from "../random/latency.ts";
 
@@ -37,8 +40,8 @@ export interface Measurements {
   /** The number of values that were read from the file. */
   readonly count: number;
   /**
-   * The units of time that the file's values have. Empty if the file names none, so that ms is
-   * assumed.
+   * The units of time that the file's values have. Empty if neither the file nor the user names
+   * one, so that ms is assumed.
    */
   readonly units: readonly TimeUnit[];
   /**

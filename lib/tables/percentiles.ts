@@ -38,8 +38,8 @@ export const spansTail = (shares: readonly number[]): boolean =>
   shares.includes(0.5) && shares.some((share) => share >= 0.9 && share < 1);
 
 /**
- * Returns a list of equally likely latencies that has the given percentiles. Throws {@link
- * LineError} if there are fewer than two percentiles, or if their latencies fall.
+ * Returns a list of equally likely latencies that has the given percentiles. If there are fewer
+ * than two percentiles, or their latencies fall, it throws {@link LineError}.
  */
 export function fromPercentiles(given: readonly Percentile[]): number[] {
   // Tools round their percentiles, which may then lie beyond the exact minimum or maximum. Such a

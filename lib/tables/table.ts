@@ -127,8 +127,8 @@ export function readTable(text: string, known?: string): Table {
 }
 
 /**
- * Yields the non-empty rows of a text, splitting one chunk at a time to save memory. Throws {@link
- * LineError} for malformed quotes or too many columns.
+ * Yields the non-empty rows of a text, splitting one chunk at a time to save memory. For malformed
+ * quotes or too many columns, it throws {@link LineError}.
  */
 export function* rowsIn(text: string, separator: string): Generator<CsvLine> {
   for (let from = 0, above = 0, wide = 0; from < text.length;) {

@@ -1,6 +1,6 @@
 /**
- * The actions of a node's menu in any run other than the front page's own. Each action edits the
- * scenario.
+ * The actions on a node that edit the scenario directly. They serve the "Change" tab, and a node's
+ * menu in any run other than the front page's own.
  */
 import type { NodeActs } from "../../../components/stage/node_acts.ts";
 import { withRoomFor } from "../../../lib/simulation/time_machine/room.ts";
@@ -15,7 +15,10 @@ import type { TimeMachine } from "../time_machine.ts";
  */
 const nextMs = (machine: TimeMachine) => (Math.round(machine.at.peek()) + 1) / 1_000;
 
-/** Returns the menu actions whose faults last until the user undoes them. */
+/**
+ * Returns the menu actions whose faults last until another action ends them, as "restart" ends a
+ * crash.
+ */
 export function lastingActs(machine: TimeMachine, { scenario, processes }: RunView): NodeActs {
   const now = () => new LastingFaults(scenario.faults, processes.slice(1), nextMs(machine));
   return {

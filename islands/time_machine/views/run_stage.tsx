@@ -29,7 +29,7 @@ interface RunStageProps extends RunProps {
   readonly requests?: readonly number[] | undefined;
   /** The key to show. By default, it is the time machine's `shownKey`. */
   readonly item?: string | null;
-  /** If true, gossip and other messages that concern no key are not drawn. */
+  /** If true, messages that concern no key and no request, such as gossip, are not drawn. */
   readonly isQuiet?: boolean;
 }
 

@@ -58,8 +58,8 @@ export interface Kept {
 }
 
 /**
- * A result and its question, ready to draw. `definition` and `result` have passed through {@link
- * withReadableDelays}.
+ * A result and its question, ready to draw. The delays in `definition` and `result` have been
+ * rewritten by {@link withReadableDelays}.
  */
 interface PreparedResult {
   readonly question: Question;
@@ -116,8 +116,8 @@ const PUBLISHED_NOTE =
 
 /**
  * Builds everything that the page shows of a result. `measured[0]` is the main result.
- * `measured[1]`, from the other engine, or else the kept result `beside`, is drawn with dashed
- * lines.
+ * `measured[1]`, from the other engine, is drawn with dashed lines. `beside` is the kept result;
+ * {@link plotsOf} decides where it is drawn.
  */
 export function draw(
   plan: Checked["plan"],

@@ -1,4 +1,7 @@
-/** Finds, before a run, the reasons why a question may not measure what it seems to ask. */
+/**
+ * Finds, before a run, the reasons why a question may not measure what it seems to ask. Each
+ * becomes a *hint*, which here means advice for the user and has nothing to do with hinted handoff.
+ */
 import type { Figure } from "../../../lib/experiments/figures/figures.ts";
 import type { Definition } from "../../../lib/experiments/questions/definition.ts";
 import { plottedFigures } from "../../../lib/experiments/questions/summary.ts";

@@ -15,8 +15,8 @@ export interface PointRuns {
   readonly place: string;
   readonly heads: readonly string[];
   /**
-   * One row for each run. `fragment` is the URL fragment that replays the run, or null if its
-   * scenario is too large for a link.
+   * One row for each kind of operation in each run. `fragment` is the URL fragment that replays the
+   * run, or null if its scenario is too large for a link.
    */
   readonly runs: readonly { readonly cells: readonly Cell[]; readonly fragment: string | null }[];
 }

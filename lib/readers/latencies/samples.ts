@@ -1,8 +1,8 @@
 /**
  * Reads a file of measured latencies as the legs of the WARS model, for the PBS page and the `pbs`
  * command. The file is a table with the columns W, A, R and S, a table with one column for all
- * four, or the output of a measuring tool. The reader reports what it has read, and refuses a file
- * that it could read in two ways.
+ * four, or the output of a measuring tool. The reader reports what it has read. If a file can be
+ * read in two ways, the reader refuses it, or takes the likelier way and says so.
  */
 import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../random/latency.ts";
 import { checkFirstPart, firstPart } from "../../tables/first_part.ts";

@@ -73,8 +73,8 @@ export function ping(text: string): Table | null | false {
   // The pattern also finds the time by a nearby "TTL", because Windows translates the word "time".
   const reply =
     /(?:\btime ?|(?=.*\bttl=)|(?<=\bttl=\d+ \p{L}+))[=<] ?(\d+(?:[.,]\d+)?) ?ms\b(?!.*DUP!)/iu;
-  // Lines from several machines may mix decimal points and commas. A column is read with one mark,
-  // so commas become points if any line has a point.
+  // Lines from several machines may mix decimal points and commas, but a column is read with one
+  // mark. So if any time has the ambiguous form 1.234, all commas become points.
   const hasPoints = /[=<] ?[1-9]\d{0,2}\.\d{3} ?ms/.test(text);
   const spelled = (line: string) => hasPoints ? line.replace(/,(?=\d+ ?ms)/, ".") : line;
   return tableOf(text, [""], (line) => rowOf(reply, spelled(line)));
