@@ -1,6 +1,7 @@
 /**
- * The security headers of every response. `_middleware.ts` sets them, and so does `_error.tsx`,
- * whose responses pass through no middleware.
+ * The security headers of the dashboard's responses. `_middleware.ts` sets them, and so does
+ * `_error.tsx`, whose responses pass through no middleware. Reports and stored values have a
+ * content security policy of their own.
  */
 
 /**

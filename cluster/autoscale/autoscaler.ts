@@ -127,8 +127,8 @@ export class Autoscaler {
   }
 
   /**
-   * Removes one node: the newest of the largest zone, as clients are more likely to know the older
-   * nodes.
+   * Removes one node: of the members that this launcher runs, the newest in the largest zone, as
+   * clients are more likely to know the older nodes.
    */
   private async shrink(members: readonly Member[]): Promise<void> {
     const zones = members.map(({ zone }) => zone);

@@ -1,8 +1,9 @@
 /**
- * Drives the nodes of one cluster through their REST API. Every program that does so uses this client:
- * `admin`, the launcher, the dashboard, the autoscaler, `soak` and live scenarios.
+ * Drives the nodes of one cluster through their REST API, for `admin`, the launcher, the dashboard,
+ * the autoscaler, `soak` and live scenarios.
  *
- * All methods throw {@link ClusterError}. Reads and writes of keys use `lib/client`.
+ * A failed request throws {@link ClusterError}, unless the method says otherwise. Reads and writes
+ * of keys do not go through this client.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Fetch } from "../../lib/client/http.ts";
@@ -56,8 +57,8 @@ interface ClientOptions {
 }
 
 /**
- * Matches the routes that need no secret. They are sent none, so that a server which turns out not
- * to be a node never sees the secret.
+ * Matches the routes that need no secret. `ask` sends them none, so that a server which turns out
+ * not to be a node never sees the secret.
  */
 const OPEN_ROUTES = /^GET \/(status|ready|health|latencies|ring)\b/;
 const FAULTS_TIMEOUT_MS = 5_000;

@@ -145,8 +145,9 @@ function isActive({ memberStatus }: NodeStatus["members"][number]): boolean {
 }
 
 /**
- * True if two nodes belong to the same cluster. Their cluster ids can differ if the founding node
- * got a new disk, so a member's disk that both know is accepted as proof too.
+ * True if two nodes belong to the same cluster. The clusters' names must be equal. Their ids can
+ * differ if the founding node got a new disk, so a member's disk that both know is accepted as
+ * proof too. If `a` knows no member's disk, the name is enough.
  */
 function isSameCluster(a: NodeStatus, b: NodeStatus): boolean {
   if (a.cluster !== b.cluster) return false;

@@ -63,7 +63,8 @@ async function ringOf(source: MembershipSource): Promise<Ring | null> {
 }
 
 /**
- * True if all members have the same view, no range transfer is left, and no node is still leaving.
+ * True if all members have the same view, no range transfer is left, no former owner still holds
+ * copies, and no node is still leaving. False if there are no views.
  */
 export function haveSettled(views: readonly MembershipView[] | null): boolean {
   const [first] = views ?? [];

@@ -18,9 +18,9 @@ const POLL_MS = 100;
  */
 const KEYS_AT_ONCE = 4;
 /**
- * The limit on the duration of the last poll. A recovery is timed up to the start of the poll that
- * finds nothing missing, but may have ended during that poll. So no time is reported if the poll
- * took longer than both this limit and the recovery.
+ * A recovery is timed up to the start of the poll that finds nothing missing, but may have ended
+ * during that poll. So no time is reported if that poll took longer than both this limit and the
+ * recovery.
  */
 const POLL_DURATION_MS_MAX = 500;
 

@@ -1,7 +1,8 @@
 /**
- * Makes a scenario's membership changes on real processes, as an operator would. One running member
- * after another is asked to plan and commit the change, until one commits it or the change has
- * become impossible. `lib/simulation/world/membership_orders.ts` does the same in virtual time.
+ * Makes a scenario's membership changes on real processes, as an operator would. Each attempt asks
+ * a random running member to plan and commit the change, until one commits it, the change has
+ * become impossible, or the attempts run out. `lib/simulation/world/membership_orders.ts` does the
+ * same in virtual time.
  */
 import type { PlanFields } from "../../lib/client/node_requests.ts";
 import { afterRefusal, isMemberFor } from "../../lib/dynamo/membership/act_refusals.ts";
@@ -30,8 +31,8 @@ interface ScenarioOrdersOptions {
   readonly random: SeededRandom;
   readonly onCommitted: (act: MembershipAct) => void;
   /**
-   * Called if a change is given up: it is impossible, or it was made but the answer was lost.
-   * `isGone` is true if the node to remove has in fact been removed.
+   * Called if a change is given up: it is impossible, it was made but the answer was lost, or the
+   * attempts ran out. `isGone` is true if the node to remove or replace has in fact been removed.
    */
   readonly onDropped: (act: MembershipAct, isGone: boolean) => void;
   readonly onFailure: (error: unknown) => void;
@@ -101,8 +102,8 @@ export class ScenarioOrders {
       const failure = asFailure(error);
       const refusal = failure.isRefusal ? failure : null;
       const isMember = await this.anyNodeReports(target, (status) => isMemberFor(act, status));
-      // No refusal here is about a joining node's old disk: in these runs a removed node loses its
-      // disk, so it cannot come back with it.
+      // `afterRefusal` never returns "join-empty" here: in these runs a removed node loses its
+      // disk, so it cannot try to join with its old data.
       return afterRefusal(act, refusal, isMember) === "ask-again" ? "again" : "given-up";
     }
   }

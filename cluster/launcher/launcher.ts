@@ -1,9 +1,10 @@
 /**
- * Launches a cluster of real node processes on this machine. `deno task cluster`, the dashboard, live
- * experiments and many tests use it.
+ * Launches a cluster of real node processes on this machine. `deno task cluster`, the dashboard,
+ * live experiments and many tests use it.
  *
- * The launcher knows nothing of the protocol. It creates the initial configuration, the secret and the
- * directories, chooses the ports, and then only starts and signals processes.
+ * The launcher takes no part in the protocol. It creates the initial configuration, the secret and
+ * the directories, chooses the ports, and starts and signals processes. It changes the membership
+ * through the nodes' REST API, as an operator would.
  */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
@@ -38,8 +39,9 @@ export type { NodeProcess, NodeState } from "./supervised_node.ts";
 const PORT_CHOICES_MAX = 3;
 
 /**
- * Starts a cluster and resolves when every node serves. Throws `ConfigError` or `SpecError` for
- * invalid options, and {@link LaunchError} if the directory or the ports are in use or a node does
+ * Starts a cluster and resolves when its nodes serve: all nodes of a new cluster, and at least one
+ * of a stored cluster, whose `failures` name the others. Throws `ConfigError` or `SpecError` for
+ * invalid options, and {@link LaunchError} if the directory or the ports are in use or the nodes do
  * not start. A failed launch leaves no process and no new initial configuration behind.
  */
 export async function launchCluster(options: LaunchOptions): Promise<RunningCluster> {

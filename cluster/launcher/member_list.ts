@@ -2,7 +2,7 @@
  * The list of nodes that a launcher starts: the initial members and the nodes that joined later,
  * without those that are gone. This is not the membership itself, on which the nodes agree. It is
  * the launcher's own list of processes, stored as `members.json` beside the initial configuration,
- * which never changes.
+ * which always lists only the initial members.
  */
 import type { ActName } from "../../lib/client/node_requests.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";

@@ -309,7 +309,7 @@ export class MembershipChanges {
     const { cluster } = this;
     const change = { act, goes, member };
     // The member list is saved before the commit, so that if this launcher dies in between, the
-    // next one starts every member.
+    // next one starts a node that has joined.
     await cluster.memberList.update((list) => withChange(list, change));
     try {
       await this.onceNoticed(goes, () => this.client.commit(via, act, planId));
@@ -369,7 +369,7 @@ export class MembershipChanges {
     }
   }
 
-  /** Ends the process of a node that has left or was removed. */
+  /** Stores in the member list that a node has left or was removed, and ends its process. */
   private async forgetGone(id: NodeId): Promise<void> {
     const { cluster } = this;
     await cluster.memberList.update((list) => withGone(list, id));

@@ -104,7 +104,7 @@ export class NodeChild {
     const readyLine = new Promise<void>((resolve) => this.onReadyLine = resolve);
     this.exited = this.watch(onOutput);
     this.ready = this.untilReady(start, readyLine, startTimeoutMs(databaseOf(start), others));
-    // A rejection of `ready` may go unhandled, as `exited` reports the same failure.
+    // Nobody has to handle a rejection of `ready`, as `exited` also shows that the process ended.
     this.ready.catch(() => {});
   }
 

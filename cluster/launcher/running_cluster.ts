@@ -29,8 +29,9 @@ export interface NodeChange {
 }
 
 /**
- * The causes of a node's failure that abort the start of a stored cluster. They concern all nodes,
- * and another attempt may succeed.
+ * The causes of one node's failure that abort the start of a whole stored cluster. `launchCluster`
+ * may remove them and try again: it fetches a missing package, and chooses other ports if any will
+ * do.
  */
 const FATAL_CAUSES: readonly LaunchError["reason"][] = ["package-missing", "port-taken"];
 
@@ -140,7 +141,10 @@ export class RunningCluster {
     await this.find(id).kill();
   }
 
-  /** Stops the node after it has completed its requests. Resolves when the process is gone. */
+  /**
+   * Stops the node after it has completed its requests, or kills it if that takes too long.
+   * Resolves when the process is gone.
+   */
   async stop(id: NodeId): Promise<void> {
     await this.find(id).stop();
   }
@@ -312,7 +316,7 @@ export class RunningCluster {
 
   /**
    * Waits for all starts, and records the nodes that failed. Throws only if every node has failed,
-   * or one has failed for a cause that concerns them all.
+   * or one has failed with an unexpected error or for one of the `FATAL_CAUSES`.
    */
   private async anyOf(begun: readonly Promise<void>[]): Promise<void> {
     const failures = (await Promise.allSettled(begun))
@@ -327,8 +331,8 @@ export class RunningCluster {
   }
 
   /**
-   * Ends every node's process. Outside this class, only `launchCluster` calls it, after a failed
-   * start.
+   * Ends every node's process, and leaves the directory as it is. `launchCluster` calls this after
+   * a failed start.
    */
   async endAll(how: "SIGTERM" | "SIGKILL"): Promise<void> {
     await Promise.all([...this.supervised.values()].map((node) => node.close(how)));

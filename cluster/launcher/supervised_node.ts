@@ -82,7 +82,10 @@ export class SupervisedNode {
     else await this.during("kill", () => this.end("SIGKILL", "killed"));
   }
 
-  /** Stops the node after it has completed its requests. Resolves when the process is gone. */
+  /**
+   * Stops the node after it has completed its requests, or kills it after `STOP_GRACE_MS`. Resolves
+   * when the process is gone.
+   */
   async stop(by: StopRequest = "pipe"): Promise<void> {
     this.require("stop", ["running"]);
     await this.during("stop", () => this.end("SIGTERM", "stopped", by));

@@ -123,8 +123,8 @@ export class UnsupportedFaultsError extends Error {
 }
 
 /**
- * The timeout of the final reads that trigger read repair. It is longer than any timeout of a
- * scenario.
+ * How long to wait for each of the final reads that trigger read repair. It is far longer than a
+ * node's usual request timeout, so that the node gives up first.
  */
 const READ_TIMEOUT_MS = 60_000;
 /**
@@ -135,8 +135,9 @@ const SETTLE_TIMEOUTS = 3;
 
 /**
  * Launches a cluster, runs the scenario on it, and returns the checked result. Throws {@link
- * UnsupportedFaultsError}, a `ConfigError` if the scenario is too large for one machine, the errors
- * of `launchCluster`, and `LaunchError` if a node does not restart.
+ * UnsupportedFaultsError}, a `ConfigError` if the scenario is too large for one machine or has a
+ * setting that only the simulator supports, the errors of `launchCluster`, and `LaunchError` if a
+ * node does not restart.
  */
 export async function runScenarioLive(
   original: Scenario,

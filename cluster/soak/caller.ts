@@ -8,8 +8,8 @@ import type { SeededRandom } from "../../lib/random/seeded.ts";
 import type { Availability, ClientMeter, Result } from "./availability.ts";
 
 /**
- * The client's timeout for all attempts of an operation together. A node gives up after 2 s, which
- * leaves time to try others.
+ * The client's timeout for all attempts of an operation together. By default a node gives up after
+ * 2 s, which leaves time to try others.
  */
 export const CLIENT_TIMEOUT_MS = 10_000;
 /**

@@ -106,8 +106,8 @@ export class Probes {
   }
 
   /**
-   * Writes the keys that a check needs. Each write is retried until it succeeds, since a node may
-   * still believe that another is down.
+   * Writes the keys that a check needs. A failed write is retried, since a node may still believe
+   * that another is down. Throws {@link CheckFailure} after the time limit.
    */
   async writeAll(
     keys: readonly string[],

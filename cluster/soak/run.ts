@@ -118,9 +118,9 @@ export interface SoakReport {
   /** The operator's act whose check failed and so ended the soak, or null. */
   readonly failedAct: FailedAct | null;
   /**
-   * True if the soak has passed: at least one write was acknowledged, none is lost, no refused or
-   * unknown write is stored, all replicas are equal, no hint is left, all membership changes are
-   * complete, and no operator's act has failed.
+   * True if the soak has passed: at least one write was acknowledged, no acknowledged write is
+   * lost, no refused write is stored, nothing is stored that no client wrote, all replicas are
+   * equal, no hint is left, all membership changes are complete, and no operator's act has failed.
    */
   readonly ok: boolean;
 }

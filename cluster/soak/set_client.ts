@@ -15,7 +15,8 @@ import { type Caller, CLIENT_TIMEOUT_MS } from "./caller.ts";
 import { type Ledger, setOfText, textOfSet } from "./ledger.ts";
 
 /**
- * How long a client waits after a failed operation, so that it does not flood the remaining nodes.
+ * How long a client waits after a put that was not acknowledged, so that it does not flood the
+ * remaining nodes.
  */
 const RETRY_DELAY_MS = 100;
 /**

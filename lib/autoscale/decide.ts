@@ -65,8 +65,9 @@ const EPSILON = 1e-9;
  */
 const ROOM_MIN = 1 / 3;
 /**
- * The share that replaces `ROOM_MIN` when deciding whether to shrink. It is smaller, so that noise
- * in the estimate does not undo a step down.
+ * The share of a hot node's target load that its other keys are assumed to get when deciding
+ * whether to shrink. It is below `ROOM_MIN`, so that noise in the estimate does not undo a step
+ * down.
  */
 const ROOM_TO_SHRINK = 1 / 4;
 const KEY_LENGTH_MAX = 80;
@@ -103,8 +104,10 @@ export function decide(samples: readonly Sample[], policy: Policy): Decision {
 
 /**
  * Returns the number of serving nodes that keeps the busiest one at the target load. That is
- * `ceil(load / target)`, unless the current number is within the tolerance. With a hot key, the
- * other keys get only `room`: the share of the target that the hot key leaves.
+ * `ceil(load / target)`, unless the current number is within the tolerance. If the zones must have
+ * equal sizes (`equalZones`), it is rounded up to a multiple of their number. With a hot key, the
+ * other keys get only `room`: by default the share of the target that the hot key leaves, but at
+ * least `ROOM_MIN`.
  */
 function nodesFor(load: Load, { policy, serving, sample }: Situation, room?: number): number {
   const target = policy.capacityPerSecond * policy.targetShare;

@@ -12,7 +12,7 @@ export interface Policy {
    * The cluster's N. The cluster never shrinks below N nodes, and one key loads at most N nodes.
    */
   readonly n: number;
-  /** The rate of client requests that one node can serve. */
+  /** The client requests a second that one node adds to the cluster's capacity. */
   readonly capacityPerSecond: number;
   /** The share of its capacity that a node should use, above 0 and at most 1. */
   readonly targetShare: number;

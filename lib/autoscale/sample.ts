@@ -41,21 +41,25 @@ interface Reading {
 export interface Sample extends Pick<Reading, "atMs" | "members" | "zones" | "leaving"> {
   /**
    * Each member's share of the offered load since the last sample, in requests a second. Refused
-   * requests count too. A node that did not answer has no entry.
+   * requests count too. A member has an entry only if the same process answered both this poll and
+   * the previous one.
    */
   readonly offeredPerSecond: Readonly<Record<NodeId, number>>;
   /** For each node that reports a hot key, that key. */
   readonly hotKeys: Readonly<Record<NodeId, string>>;
   /**
-   * The state of range transfers. `waiting` means that ranges have to move, but nothing has moved
-   * since the last sample.
+   * The state of range transfers. `waiting` means that ranges have to move or a node is leaving,
+   * but nothing has moved since the last sample.
    */
   readonly transfers: "none" | "moving" | "waiting";
   /** The members that have not received all their ranges yet. */
   readonly joining: readonly NodeId[];
   /** The members and leaving nodes that did not answer the poll. */
   readonly down: readonly NodeId[];
-  /** The members that are down, are believed down by a peer, or are still recovering their data. */
+  /**
+   * The members that are down, are not ready, are believed down by another member, or are still
+   * recovering their data.
+   */
   readonly unhealthy: readonly NodeId[];
   /** The members whose earlier disks are awaited by ranges in doubt. Absent if there are none. */
   readonly awaited?: readonly NodeId[];

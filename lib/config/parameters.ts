@@ -197,7 +197,10 @@ export function quorums(
   return { ...described(given), allowed, input: TEXT, parse };
 }
 
-/** Parses `N/R/W`. Throws {@link ParameterError} when R or W is above N. */
+/**
+ * Parses `N/R/W`. Throws {@link ParameterError} unless N is from 1 to `N_MAX`, and R and W are from
+ * 1 to N.
+ */
 export function quorumsOf(text: string): Quorums {
   const [n = 0, r = 0, w = 0] = /^\d+\/\d+\/\d+$/.test(text) ? text.split("/").map(Number) : [];
   if (n < 1 || n > N_MAX) refuse(text, `N/R/W such as 3/2/2, N from 1 to ${N_MAX}`);
@@ -256,10 +259,10 @@ export function readParameters<P extends Parameters>(
   return Object.fromEntries(values) as Values<P>;
 }
 
-/** Formats a parameter's value as the text that would parse to that value. */
+/** Formats a parameter's value as text, for help, forms and reports. */
 export function formatValue(value: ParameterValue): string {
   if (!Array.isArray(value)) return `${value}`;
-  // A list of latency specs is joined with "|", because a spec may contain commas.
+  // A list is joined with "|" if an item looks like a latency spec, which may contain commas.
   const isSpecs = value.some((item) => typeof item === "string" && /[,;(]/.test(item));
   return value.join(isSpecs ? "|" : ",");
 }

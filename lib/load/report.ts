@@ -31,10 +31,7 @@ export interface LoadReport extends LoadFindings {
   /** False if the load test was stopped early. */
   readonly isComplete: boolean;
   readonly moments: readonly LoadMoment[];
-  /**
-   * The command that repeats the load test, or null if the test was not started from the command
-   * line.
-   */
+  /** The command that repeats the load test, or null if the report is to show none. */
   readonly command: string | null;
 }
 

@@ -17,7 +17,7 @@ interface StoreOptions {
    */
   readonly routing: "any" | "partition-aware";
   /**
-   * The R of the load's gets, and below it the W of its puts. If undefined, the cluster's default
+   * The R of the load's gets; `w` is the W of its puts. If undefined, the cluster's default
    * applies.
    */
   readonly r?: number | undefined;

@@ -41,9 +41,10 @@ export class TargetError extends Error {
 }
 
 /**
- * Identifies the servers by asking each URL for its ring, which only this store has. Throws {@link
- * RangeError} if the URLs are invalid or belong to different stores, and {@link TargetError} if no
- * server answers.
+ * Identifies the servers by asking each URL for its ring, which only this store has. A URL with
+ * `{key}` always counts as another server. Throws {@link RangeError} if a URL is invalid, if only
+ * some URLs lead to this store, or if the server does not support the given R, W or `multiplex`.
+ * Throws {@link TargetError} if no server answers.
  */
 export async function findTarget(
   urls: readonly string[],

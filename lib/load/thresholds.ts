@@ -78,7 +78,10 @@ export function parseThreshold(text: string): Threshold {
   }
 }
 
-/** Throws {@link RangeError} if the threshold is about operations that the load does not have. */
+/**
+ * Throws {@link RangeError} if a threshold is about a kind of operation that the load does not
+ * have, or limits `missed` for operations that do not read.
+ */
 export function requireOperations(
   thresholds: readonly Threshold[],
   operations: readonly Operation[],

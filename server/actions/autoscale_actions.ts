@@ -8,7 +8,7 @@ import type { ClusterRegistry } from "../clusters/registry.ts";
 
 /**
  * Starts the cluster's autoscaler, or restarts it with new settings. Throws {@link ProblemError}:
- * 400 for invalid settings, 409 for an attached cluster.
+ * 400 for invalid settings, 409 if the cluster is attached or not running.
  */
 export async function startAutoscaler(
   registry: ClusterRegistry,
@@ -35,7 +35,10 @@ export async function startAutoscaler(
   await live.autoscaling.start(withinLimits, settings);
 }
 
-/** Stops the cluster's autoscaler. Throws a 409 {@link ProblemError} for an attached cluster. */
+/**
+ * Stops the cluster's autoscaler. Throws a 409 {@link ProblemError} if the cluster is attached or
+ * not running.
+ */
 export async function stopAutoscaler(live: LiveCluster): Promise<void> {
   live.requireLaunched("autoscale");
   await live.autoscaling.stop();

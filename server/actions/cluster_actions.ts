@@ -20,8 +20,9 @@ const ACTS: Readonly<
 };
 
 /**
- * Stops all nodes that have a process, or restarts all nodes. Throws {@link ProblemError}: 404 if
- * there is no action with this name, 409 if the cluster is not running, 502 if a node fails.
+ * Stops all nodes that have a process, or restarts all nodes that are not starting. Throws {@link
+ * ProblemError}: 404 if there is no action with this name, 409 if the cluster is attached or not
+ * running, 502 if a node fails.
  */
 export async function actOnCluster(live: LiveCluster, name: string): Promise<void> {
   const act = CLUSTER_ACTS.find((each) => each === name);

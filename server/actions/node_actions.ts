@@ -9,8 +9,8 @@ import type { LiveCluster } from "../clusters/live_cluster.ts";
 
 /**
  * Performs the named action, such as `kill` or `restart`, on a node. Throws {@link ProblemError}:
- * 404 if there is no such action or node, 409 if the node's state does not allow the action, 502 if
- * the action fails.
+ * 404 if there is no such action or node, 409 if the cluster is attached or not running or the
+ * node's state does not allow the action, 502 if the action fails.
  */
 export async function actOnNode(live: LiveCluster, id: string, name: string): Promise<void> {
   // A scenario's `crash` is accepted as a name for `kill`, since both do the same to a real

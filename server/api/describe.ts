@@ -49,7 +49,8 @@ function operationsOf(file: RouteFile | undefined): [Method, ApiOperation][] {
 }
 
 /**
- * Returns the operation's own responses, plus the errors that can occur before its handler runs.
+ * Returns the operation's own responses, plus the errors that it shares with other routes, such as
+ * for a bad body, an unknown id or a foreign origin.
  */
 function responsesOf(
   file: string,

@@ -30,8 +30,8 @@ export function parseQuery<S extends z.ZodType>(schema: S, url: URL): z.infer<S>
 }
 
 /**
- * Returns the body parsed as JSON, or `{}` if it is empty. Throws {@link ProblemError}: 400, 413 or
- * 415.
+ * Returns the body parsed as JSON, or `{}` if it is empty. Throws {@link ProblemError}: 415 for
+ * another content type, 400 if the body is not JSON, and the errors of {@link limitedBody}.
  */
 export async function jsonBody(request: Request): Promise<unknown> {
   const bytes = await limitedBody(request, JSON_BYTES_MAX);
@@ -50,7 +50,10 @@ export async function jsonBody(request: Request): Promise<unknown> {
   }
 }
 
-/** Reads the whole body. Throws {@link ProblemError} if it is incomplete, too large or too slow. */
+/**
+ * Reads the whole body. Throws {@link ProblemError} if it is incomplete, too large or too slow, or
+ * if the server is short of memory for bodies.
+ */
 export async function limitedBody(
   request: Request,
   bytesMax: number,

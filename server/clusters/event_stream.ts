@@ -1,8 +1,8 @@
 /**
  * Everything that happens in a cluster, as a stream of server-sent events.
  *
- * If the reader is slower than the cluster, protocol events are dropped and counted. States are
- * never dropped: each message has the whole state. The queue has a limit.
+ * If the reader is slower than the cluster, protocol events are dropped and counted. Other messages
+ * are never dropped: if too many of them queue up, the stream is closed.
  */
 import { withEscapedLineEnds } from "../../lib/text/json_text.ts";
 import type { LiveMessage } from "../../contract/api.ts";

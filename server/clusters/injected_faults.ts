@@ -30,8 +30,9 @@ export class InjectedFaults {
   }
 
   /**
-   * Begins a fault, and resolves when every running node injects it. Throws a {@link ProblemError}
-   * if a node cannot.
+   * Begins a fault, and resolves when every running node injects it. Throws {@link ProblemError}:
+   * 400 if the order names a wrong node, 409 if too many faults are active, 502 if a node cannot
+   * inject it.
    */
   async begin(order: FaultOrder): Promise<ActiveFault> {
     this.requireNodes(order);

@@ -1,10 +1,10 @@
 /**
- * A cluster as the dashboard sees it: the states of its processes, the status of its
- * nodes, its last minutes, the faults that were injected, and the protocol events of all nodes in
- * one stream of limited rate.
+ * A cluster as the dashboard sees it: the states of its processes, the status of its nodes, its
+ * last minutes, the injected faults, and the protocol events of all nodes in one stream of limited
+ * rate.
  *
- * The dashboard follows the nodes' events only while there are subscribers. It polls the nodes from
- * the start, so that a page that is opened later shows what happened before.
+ * The dashboard follows the nodes' events only while there are subscribers. With `keepsHistory` it
+ * polls the nodes from the start, so that a page that is opened later shows what happened before.
  */
 import type { NodeAddress } from "../../cluster/client/cluster_client.ts";
 import { withDeprecatedFields } from "../../lib/deprecated_names.ts";

@@ -47,7 +47,10 @@ export class LoadRuns {
     );
   }
 
-  /** Starts a load. Throws a 409 {@link ProblemError} unless the cluster is running and idle. */
+  /**
+   * Starts a load. Throws a 409 {@link ProblemError} if another load is running, or the cluster is
+   * attached or not running.
+   */
   start(plan: LoadPlan, name?: string): LoadRunView {
     if (this.#current !== null) {
       throw new ProblemError(

@@ -1,8 +1,8 @@
 /**
  * Tracks the current owners of all ranges in a running cluster, and the progress of membership
  * changes. Every node's status contains its ring version. Nodes are asked for more only if a
- * version differs from the known one, so a cluster without membership changes causes no such
- * requests.
+ * version differs from the known one or a change is still in progress, so a cluster without
+ * membership changes causes no such requests.
  */
 import {
   type ClusterTransfers,
@@ -36,7 +36,8 @@ export class MovesWatch {
 
   /**
    * Fetches the ring and the transfers if they may have changed, and returns a message for each
-   * change. `versions` has the ring version of each of the running `nodes`.
+   * change. `versions` has the ring version of each of the `nodes`, or null for one that did not
+   * answer.
    */
   async poll(
     nodes: readonly NodeAddress[],
@@ -69,8 +70,8 @@ export class MovesWatch {
   }
 
   /**
-   * Fetches the rings whose version is not the known one, and returns the most advanced; null if
-   * all are behind the known ring.
+   * Fetches the rings whose version is not the known one, and returns the most advanced; null if no
+   * node answers or all are behind the known ring.
    */
   async #askRing(
     nodes: readonly NodeAddress[],

@@ -13,7 +13,10 @@ const FORM_BYTES_MAX = 4_194_304;
  */
 const FIELDS_MAX = 10_000;
 
-/** Reads a form. Throws {@link ProblemError}: 413 or 415. */
+/**
+ * Reads a form. Throws {@link ProblemError}: 415 for another content type, 413 for too many fields,
+ * and the errors of `limitedBody`.
+ */
 export async function readForm(request: Request): Promise<URLSearchParams> {
   const type = request.headers.get("Content-Type") ?? "";
   if (!type.startsWith("application/x-www-form-urlencoded")) {

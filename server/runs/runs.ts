@@ -201,7 +201,10 @@ export class Runs {
     return this.find(id);
   }
 
-  /** Continues a stopped or failed run. Throws a 409 {@link ProblemError} for one that is done. */
+  /**
+   * Continues a stopped or failed run. Throws a 409 {@link ProblemError} if the run is done or the
+   * queue is full.
+   */
   async resume(id: string): Promise<RunView> {
     const record = this.#record(id);
     if (record.state === "done") {
@@ -340,7 +343,8 @@ export class Runs {
   }
 
   /**
-   * Returns the median ratio of real to expected duration in the latest runs that were long enough.
+   * Returns the median ratio of real to expected duration in the latest finished runs that were
+   * long enough, or 1 if there are none.
    */
   #slowness(): number {
     const ratios = [...this.#records.values()]
