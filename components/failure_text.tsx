@@ -1,6 +1,7 @@
 /**
- * Shows why a start failed. The text has the format of `cluster/launcher/start_failures.ts`: a line
- * with the reason, a line with what to do, an empty line, and the process's own output.
+ * Shows the text of a failure: a paragraph for each line up to the first empty one, and the rest as
+ * preformatted output. That suits `cluster/launcher/start_failures.ts`, which writes the reason,
+ * what to do, an empty line, and the process's own output.
  */
 
 export function FailureText({ text }: { readonly text: string }) {

@@ -34,9 +34,10 @@ const SLIDER_MOVES: typeof MOVES = {
 const FIELDS = "input:not([type=checkbox], .time-bar *), select, textarea, [role=dialog]";
 
 /**
- * Installs the time bar's shortcuts. They never apply in form fields. A focused button keeps Space,
- * and a focused tab keeps the arrow keys, only if the keyboard moved the focus there: a lecturer
- * who clicks "Add an item" and then presses Space wants to pause, not to add another.
+ * Installs the time bar's shortcuts. They do not apply in dialogs or form fields, except in
+ * checkboxes and the bar's own inputs. A focused button keeps Space, and a focused tab keeps the
+ * arrow keys, only if the keyboard moved the focus there: a lecturer who clicks "Add an item" and
+ * then presses Space wants to pause, not to add another.
  */
 export function useTimeKeys(keys: TimeKeys): void {
   const latest = useRef(keys);

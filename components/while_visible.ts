@@ -5,9 +5,9 @@
  */
 
 /**
- * Calls `start` whenever the page becomes visible, and the function that `start` returned when the
- * page is hidden. A page in the back/forward cache counts as hidden. Returns a function that stops
- * all this.
+ * Calls `start` at once if the page is visible, and whenever it becomes visible. Calls the function
+ * that `start` returned when the page is hidden. A page in the back/forward cache counts as hidden.
+ * Returns a function that stops all this.
  */
 export function whileVisible(start: () => () => void): () => void {
   let stop: (() => void) | null = null;

@@ -56,7 +56,10 @@ type ShownField =
 export interface NodeStatus
   extends Omit<MemberReport, "hints" | "peers" | "warnings">, Pick<StatusAnswer, ShownField> {
   readonly repairs: RepairView;
-  /** The client requests a second since the node's previous status. It is 0 in the first status. */
+  /**
+   * The client requests a second since the node's previous status. It is 0 in the first status, and
+   * if a restart has reset the node's count.
+   */
   readonly servedPerSecond: number;
 }
 
@@ -149,7 +152,10 @@ export interface ClusterSummary {
   readonly latency: string | null;
   /** The share of the messages between nodes that are dropped on purpose, from 0 to 1. */
   readonly loss: number;
-  /** Warnings about settings that work badly together, one sentence each. */
+  /**
+   * Warnings about settings that work badly together. For an attached cluster, a warning if the
+   * dashboard lacks the token for `/kv`.
+   */
   readonly warnings: readonly string[];
   readonly nodes: readonly NodeView[];
   /** The lost ranges, or null if no range is known to be lost. */
@@ -379,7 +385,7 @@ export interface LoadRunView {
   readonly done: number;
   readonly failed: number;
   readonly failure: string | null;
-  /** The final figures over all requests. Null while the load runs. */
+  /** The final figures over all requests. Null while the load runs, and if it has failed. */
   readonly result: LoadFigures | null;
   /**
    * The figures so far, updated once a second, or null before the first. In the list of all loads,

@@ -1,6 +1,6 @@
 /**
- * The style guide at `/style`, which shows every shared component in each of its states. Add new
- * components here.
+ * The style guide at `/style`, which shows the shared colours, buttons, fields, tabs, time bar,
+ * plots, table and placeholders in their states. Add new shared controls here.
  */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";

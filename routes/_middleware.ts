@@ -1,10 +1,11 @@
 /**
  * The dashboard can start processes on this machine, so it must refuse requests from other sites.
  *
- * - DNS rebinding: if evil.example suddenly resolves to 127.0.0.1, its pages still send `Host:
- *   evil.example`. So Host must be a loopback name.
+ * - DNS rebinding: if evil.example suddenly resolves to 127.0.0.1, its pages still send that name
+ *   in `Host`. So `Host` must be a loopback name.
  * - Cross-site requests: browsers send `Origin` with each request that changes something. It must
- *   be this server. curl does not send it and is allowed.
+ *   be this server, and `Sec-Fetch-Site` must not be `cross-site`. curl sends neither and is
+ *   allowed.
  */
 import { HostCheck } from "../nodes/http/access.ts";
 import { indented, isPretty } from "../lib/node_api/http/pretty.ts";

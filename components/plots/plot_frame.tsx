@@ -1,6 +1,7 @@
 /**
- * The frame of every plot: a title, a caption, the drawing, a table of its data, and downloads of the
- * drawing (SVG) and the data (CSV, the same rows as the table).
+ * The frame of a drawing that the page renders itself, such as the ring: a title, a caption, the
+ * drawing, a table of its data, and downloads of the drawing (SVG) and the data (CSV, the same rows
+ * as the table). The plots of results use `PlotFigure` instead.
  */
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";

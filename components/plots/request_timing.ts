@@ -11,7 +11,7 @@ export interface ReplicaTiming {
   readonly primary: boolean;
   readonly outcome: ReplicaTrace["outcome"];
   readonly fromMs: number;
-  /** When the replica answered, or null if it did not answer before the request ended. */
+  /** When the replica answered or its call failed, or null if neither is known to have happened. */
   readonly toMs: number | null;
   /** The dots of the versions that the replica returned. Present only if it answered a read. */
   readonly dots?: ReplicaTrace["dots"];
@@ -44,8 +44,8 @@ export function timingOf(event: Extract<ProtocolEvent, { type: "request" }>): Re
 
 /**
  * Returns when the client was answered, in microseconds from the start of the request. For a
- * successful request, that is when the last needed replica answered. The event itself comes only
- * after all replicas have.
+ * successful request, it takes the time of the Rth or Wth answer. That is earlier than
+ * `event.tookUs` if the coordinator then still waited, such as for its own disk.
  */
 export function servedUs(event: Extract<ProtocolEvent, { type: "request" }>): number {
   if (event.outcome !== "ok" && event.outcome !== "absent") return event.tookUs;
@@ -127,8 +127,8 @@ function noteOf(
 }
 
 /**
- * Summarises a request, as in "2 needed, client answered at 2.10 ms". After an error, it also says
- * how many replicas answered.
+ * Summarises a request, as in "2 needed, client answered at 2.10 ms". After an error other than a
+ * lost range, it also says how many replicas had answered.
  */
 export function describeAnswer(
   { needed, servedMs, outcome, replicaTimings }: RequestTiming,

@@ -58,8 +58,8 @@ export function sharesOf(ring: Ring): Map<NodeId, { share: number; ranges: numbe
 export interface RingNode {
   readonly id: NodeId;
   /**
-   * The node's state. `elsewhere` means that the launcher did not start this member, so its state
-   * is unknown.
+   * The node's state. `elsewhere` means that the ring lists this member but the dashboard's list of
+   * nodes does not, so its state is unknown.
    */
   readonly state: NodeState | "elsewhere";
   /** The index of the node's colour and pattern. */
@@ -67,8 +67,8 @@ export interface RingNode {
 }
 
 /**
- * Returns the launcher's nodes, followed by the members that were started by hand or on other
- * machines.
+ * Returns `nodes`, followed by the ring's other members, which get the state `elsewhere` and unused
+ * marks.
  */
 export function nodesOnRing(ring: Ring, nodes: readonly RingNode[]): RingNode[] {
   const others = ring.state.members.map(({ id }) => id)

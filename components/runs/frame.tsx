@@ -6,7 +6,10 @@ import type { ComponentChildren, JSX } from "preact";
 
 interface FrameProps {
   readonly title: ComponentChildren;
-  /** The content of the sidebar. A finished run has none, so its report gets the whole width. */
+  /**
+   * The content of the sidebar. The pages of a run and of a comparison have none, so their result
+   * gets the whole width.
+   */
   readonly settings?: ComponentChildren;
   /** The main content: a `.bench-bar` with the actions, then a `.bench-result`. */
   readonly children: ComponentChildren;

@@ -106,8 +106,8 @@ interface CopyProps {
 }
 
 /**
- * Draws a node's copy of the key outside the ring: a chip for each sibling, and tags such as
- * "stale" or "hint".
+ * Draws a node's copy of the key outside the ring: a chip for each of its last `CHIPS_MAX`
+ * siblings, and tags such as "stale" or "hint".
  */
 export function CopyChips({ node, layout }: CopyProps) {
   const { id, copy } = node;

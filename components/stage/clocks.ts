@@ -12,8 +12,8 @@ import {
 import { hasSeen, type VersionMode } from "../../lib/dynamo/versions/versions.ts";
 
 /**
- * What a page knows of a version's causal history. `stampUs` is absent for real nodes, which do not
- * report it.
+ * What a page knows of a version's causal history. `stampUs` is absent on a real cluster's page,
+ * which does not keep it.
  */
 export interface Clocked {
   readonly dot: Dot;

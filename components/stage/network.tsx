@@ -22,7 +22,7 @@ interface NetworkProps {
 
 /**
  * Draws a network split: a wall between neighbours that cannot reach each other, and shading on
- * every other side.
+ * every second side.
  */
 export function Walls({ scene: { sides, quorums }, layout }: NetworkProps) {
   if (sides.length === 0) return null;

@@ -29,7 +29,10 @@ export function chipName({ mark }: Pick<Chip, "mark">): string {
 export interface Copy {
   /** The siblings in this copy, each with its formatted clock. */
   readonly versions: readonly (Chip & { readonly clock: string })[];
-  /** True if another node's copy includes everything in this copy, and more. */
+  /**
+   * True if this node is an owner, and another node's copy includes everything in this copy, and
+   * more.
+   */
   readonly isStale: boolean;
   readonly isUnreadable: boolean;
   readonly hintFor: readonly string[];
@@ -42,7 +45,10 @@ export interface SceneNode {
   /** False if the node answers no requests. */
   readonly isRunning: boolean;
   readonly role: "owner" | "stand-in" | null;
-  /** The node's copy of the key. Null if the node neither holds the key nor should hold it. */
+  /**
+   * The node's copy of the key. Null if the node neither holds the key nor should hold it. For a
+   * real cluster, it is also null until the node has answered the request that is shown.
+   */
   readonly copy: Copy | null;
   /** The nodes to which the stage draws a hint arrow from this node. */
   readonly hintsFor: readonly string[];
@@ -146,7 +152,9 @@ export function describeQuorum({ kind, coordinator, slots, others, state }: Quor
     (late.length === 0 ? "" : ` Late: ${listed(late)}.`);
 }
 
-/** Returns every version that is visible in the scene, oldest first. */
+/**
+ * Returns each version in the nodes' copies and in the quorums' slots once, sorted by its number.
+ */
 export function chipsIn({ nodes, quorums }: Scene): Chip[] {
   const all = [
     ...nodes.flatMap(({ copy }) => copy?.versions ?? []),

@@ -136,7 +136,11 @@ export function describeSource({ act, goes, lost }: ChangePlan): string {
 /** A node's partition counts before and after a membership change. */
 export interface BalanceRow {
   readonly id: string;
-  /** The number of partitions for which the node is first in the preference list. */
+  /**
+   * The number of the node's tokens. Each token makes the node first in the preference list of one
+   * partition, except with `random-tokens-equal-partitions`, where tokens and partitions are
+   * independent.
+   */
   readonly first: readonly [before: number, after: number];
   /** The number of partitions of which the node stores a replica. */
   readonly replicas: readonly [before: number, after: number];

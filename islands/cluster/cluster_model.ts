@@ -76,7 +76,8 @@ export class ClusterModel {
   readonly cluster;
   readonly connection = signal<Connection>("static");
   /**
-   * When the connection to the server was lost, in milliseconds since 1970. Null while connected.
+   * When the event stream ended, in milliseconds since 1970: because the server was lost, the page
+   * was hidden, or the cluster ended. Null while the stream is open, and before it first opens.
    */
   readonly lostAt = signal<number | null>(null);
   /**
@@ -114,7 +115,7 @@ export class ClusterModel {
   readonly hints: Signal<readonly HintQueue[]>;
   readonly faults: FaultsModel;
   readonly ring: ReadonlySignal<Ring | null>;
-  /** The nodes that the launcher started, followed by the ring's other members. */
+  /** The dashboard's list of nodes, followed by the ring's other members. */
   readonly ringNodes: ReadonlySignal<readonly RingNode[]> = computed(() =>
     this.ring.value === null ? [] : nodesOnRing(this.ring.value, this.cluster.value.nodes)
   );

@@ -1,4 +1,7 @@
-/** Wraps controls that need the server, and disables them while the server does not answer. */
+/**
+ * Wraps controls that need the server, and disables them while the server does not answer or the
+ * cluster is gone.
+ */
 import type { ComponentChildren } from "preact";
 import type { ModelProps } from "./cluster_model.ts";
 

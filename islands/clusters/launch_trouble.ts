@@ -12,7 +12,7 @@ interface Trouble {
    */
   readonly impossible: string | null;
   readonly warnings: readonly string[];
-  /** The error message for each field whose value is invalid in itself. */
+  /** The error message of the first field that was found to be invalid, by the field's name. */
   readonly errors: FieldValues;
 }
 

@@ -68,8 +68,8 @@ export class RunFormModel {
   }
 
   /**
-   * Asks the server for a preview of the run. The answer is ignored if a newer check has started
-   * meanwhile.
+   * Asks for a preview of the run. The answer is ignored if a newer check has begun meanwhile, or a
+   * run is being started.
    */
   async check(): Promise<void> {
     const asked = ++this.#asked;

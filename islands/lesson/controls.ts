@@ -53,8 +53,8 @@ export function controlOf(fields: Fields, scenario: Scenario): Control {
 }
 
 /**
- * Returns the key for a student's requests: that of the lesson's first request, which the picture
- * shows.
+ * Returns the key for a student's requests: that of the lesson's first request other than a
+ * listing, or else "cart".
  */
 export function keyOf(scenario: Scenario): string {
   return operationsOf(scenario).find(({ act }) => act !== "list")?.key ?? "cart";

@@ -1,6 +1,7 @@
 /**
- * Shows a lesson's run: only the picture and the clients' log while it is watched, and all tools
- * afterwards.
+ * Shows a lesson's run: the picture and the clients' log until the run has been watched, and the
+ * time machine afterwards. A still picture is shown alone, unless the lesson's task is to edit the
+ * run.
  */
 import { useComputed } from "@preact/signals";
 import type { ComponentChildren } from "preact";

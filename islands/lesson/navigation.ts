@@ -26,8 +26,8 @@ export function usePresenterKeys(player: LessonPlayer | null): void {
       if (key === "Tab") isPresenting = false;
       const move = MOVES[key];
       if (move === undefined || shiftKey || ctrlKey || metaKey || altKey) return;
-      // Form fields keep their keys, except a picture's checkbox or knob: a remote must still work
-      // after a click on those.
+      // Form fields keep their keys. A presenter's remote must still work after a click in a
+      // picture, so a checkbox keeps none, and a picture's knob keeps only the arrow keys.
       const fields = `select, textarea, input:not([type=checkbox]${
         key.startsWith("Page") ? ", .picture-knob *" : ""
       })`;

@@ -15,10 +15,15 @@ export function picturedKey(picture: Lesson["picture"], run: RunView): string | 
 }
 
 /**
- * Returns the time to show beside the question, in virtual µs. Unless the lesson sets it, it is
- * just before the first write of the pictured key is answered. It is never later than the first
- * stop or the first mark other than a fault, which could reveal the outcome. The exception is a
- * picture that is empty until there is a version.
+ * Returns the time to show beside the question, in virtual µs. If the lesson does not set it, it is
+ * the earliest of these, because a later time could reveal the outcome:
+ *
+ * - just before the first write of the pictured key is answered;
+ * - the first stop;
+ * - just before the first mark other than a fault.
+ *
+ * The pictures of versions and of Merkle trees are empty without a version, so they never open
+ * before the key's first version exists.
  */
 export function openingOf(
   { picture, opensAtMs }: Lesson,

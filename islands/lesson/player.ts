@@ -12,8 +12,8 @@ import { type Stop, stopsOf } from "./stops.ts";
 import { judge } from "./task.ts";
 
 /**
- * The phases of a lesson, in order. A "Find the bug" exercise stays in "review" until the student
- * has named the bug.
+ * The phases of a lesson, in order. In "review", a "Find the bug" exercise shows its question in
+ * place of the explanation until the student has named the bug.
  */
 type Stage = "ask" | "watch" | "review" | "task";
 

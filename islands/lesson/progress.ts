@@ -114,8 +114,8 @@ function isAnswered(value: unknown): value is Answered {
 }
 
 /**
- * Returns the student's first answer to a lesson. Only that one counts, as later ones were given
- * after the run.
+ * Returns the student's first answer to a lesson. Only that one counts, because a student who
+ * answers again has seen the outcome.
  */
 export function firstAnswer(answers: readonly Answered[], lesson: string): Answered | undefined {
   return answers.find((answered) => answered.lesson === lesson);

@@ -41,8 +41,8 @@ interface Condition {
   /** If true, only requests and marks that begin after the previous condition was met count. */
   readonly after: boolean;
   /**
-   * How many nodes must have replied to the request. `repliers` lists the nodes that may have. Null
-   * means any.
+   * The exact number of nodes that must have replied to the request. `repliers` lists the only
+   * nodes that may have replied. Null means any.
    */
   readonly replies: number | null;
   readonly repliers: readonly string[] | null;

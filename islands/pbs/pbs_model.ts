@@ -149,7 +149,10 @@ export function pbsState(query: URLSearchParams): PbsState {
   return { values, chosen: isChosen ? { r: r as number, w: w as number } : null };
 }
 
-/** Returns the relative URL of a state. Fields at their defaults are left out. */
+/**
+ * Returns the relative URL of a state. Fields that have the defaults of `ADDRESS_FIELDS` are left
+ * out.
+ */
 export function pbsAddress({ values, chosen }: PbsState): string {
   const query = new URLSearchParams(changedValues(ADDRESS_FIELDS, values));
   if (query.has("consistent")) query.set("consistent", withoutPercent(values["consistent"]));

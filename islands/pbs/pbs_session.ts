@@ -48,7 +48,10 @@ export class PbsSession {
   readonly refining = signal(false);
   /** The progress of a check by simulation, from 0 to 1, or null if none is running. */
   readonly progress = signal<number | null>(null);
-  /** Why the last run of trials or the last check failed, or null. */
+  /**
+   * Why the trials, the drawing of the plots or a check by simulation failed, or null. The next
+   * valid question clears it.
+   */
   readonly failure = signal<string | null>(null);
   /** The results of the trials for the form's current values. Null until the first are done. */
   private tally: WarsTally | null = null;

@@ -98,7 +98,8 @@ export class FaultsModel {
 
   /**
    * Replaces the active splits with one that cuts off the nodes in `far`. The new split begins
-   * before the old ones end, so that no message gets through in between.
+   * before the old ones end, so that no message gets through in between. If `far` has no nodes or
+   * all of them, the network is healed.
    */
   async #splitOff(far: readonly NodeId[], active: readonly ActiveFault[]): Promise<void> {
     const [node, ...side] = far;

@@ -22,8 +22,8 @@ export function notationOf(mode: VersionMode, known: readonly KnownVersion[]): C
  * replaces.
  */
 export function drawnVersions(mode: VersionMode, known: readonly KnownVersion[]): DrawnVersion[] {
-  // Real nodes do not report timestamps, so in the mode `lww` the page cannot tell which write has
-  // won.
+  // The page keeps no timestamps, and the answer to a write has none. So in the mode `lww` it
+  // cannot tell which write has won.
   const isOver = (one: KnownVersion, other: KnownVersion) =>
     mode !== "lww" && one !== other && replaces(mode, clockedOf(one), clockedOf(other));
   const replaced = new Map(known.map((one) => [one, known.filter((other) => isOver(one, other))]));

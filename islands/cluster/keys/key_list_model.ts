@@ -1,6 +1,6 @@
 /**
- * The state of a listing of keys by prefix. A page of keys may be short or empty: only `after:
- * null` ends the listing.
+ * The state of a listing of keys by prefix. A page of keys may be short or empty: the listing is
+ * complete only when a page's `after` is null.
  */
 import { signal } from "@preact/signals";
 import type { Problem } from "../../../contract/api.ts";

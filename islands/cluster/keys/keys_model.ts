@@ -224,7 +224,8 @@ export class KeysModel {
   }
 
   /**
-   * Handles a request event from the stream. If it is this page's own request, its timing is shown.
+   * Handles a request event from the stream. The first event with the method and key of this page's
+   * last request is taken to be that request, and its timing is shown.
    */
   observe(event: Extract<ProtocolEvent, { type: "request" }>): void {
     if (event.method !== this.#awaited?.method || event.key !== this.#awaited.key) return;

@@ -115,7 +115,7 @@ export class LoadModel {
     // The cluster's id is added to the name, because each cluster numbers its loads from 1.
     const chosen = { ...other, name: `${other.name} on ${id}` };
     this.#beside.value = chosen;
-    // The listed run lacks its time series, so it is fetched. If it has been deleted, the listed
+    // The listed run may lack its time series, so it is fetched. If it has been deleted, the listed
     // figures remain.
     const whole = await this.#api.of(id).load(other.run);
     if (whole.ok && this.#beside.value === chosen) {

@@ -41,8 +41,8 @@ export function NodeDetails({ model, node }: NodeProps) {
 }
 
 /**
- * The node's actions as a form, for pages without scripts, where no menu opens. It cannot change a
- * split.
+ * The node's actions as a form, for pages without scripts, where no menu opens. The form cannot
+ * move a node across a split, so it offers to cut the node off instead.
  */
 export function NodeForm({ model, node }: NodeProps) {
   const acts = liveActs(model);

@@ -90,7 +90,10 @@ const DEPRECATED_TYPES = new Set(Object.values(DEPRECATED_EVENTS));
 
 export class FeedModel {
   readonly entries = signal<readonly FeedEntry[]>([]);
-  /** The number of events that were never shown, because there were too many. */
+  /**
+   * The number of events that were never shown, because there were too many, or because they
+   * repeated a failure.
+   */
   readonly dropped = signal(0);
   /**
    * The number of Merkle tree comparisons that found no difference. They are only counted, or they
@@ -129,7 +132,8 @@ export class FeedModel {
     }
     const { kind, text } = describe(event);
     const room = this.#room.get(kind);
-    // A node's joining or leaving is never dropped, even among hundreds of events about its ranges.
+    // A change of a member's status is exempt from the rate limit, so that it shows among the
+    // hundreds of events about its ranges.
     if (room !== undefined && event.type !== "member") {
       if (room === 0) {
         this.#pendingDropped++;

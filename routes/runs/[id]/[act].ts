@@ -2,7 +2,9 @@ import { define, runsOf } from "../../../server/define.ts";
 import { HttpError } from "../../../server/fresh/fresh.ts";
 
 export const handler = define.handlers({
-  /** Stops, resumes or deletes a run, for the forms of a page without scripts. */
+  /**
+   * Handles the forms of a run's page: Delete, and also Stop and Resume if the page has no scripts.
+   */
   async POST(ctx) {
     const runs = await runsOf(ctx);
     const { id = "", act } = ctx.params;
