@@ -77,14 +77,13 @@ async function printDemoHelp({ live }: Registered): Promise<void> {
   const [first, second] = live.summary().nodes;
   if (live.state !== "running" || first === undefined || second === undefined) return;
   const { curl } = operatingSystem();
+  const { secretFile } = live.requireLaunched("name its secret");
   print(
     [
       `Cluster ${DEMO.name}: ${DEMO.nodes} nodes, N=${DEMO.n} R=${DEMO.r} W=${DEMO.w}. Try:`,
       `  ${curl} -X PUT --data-binary hello ${first.url}/kv/greeting`,
       `  ${curl} ${second.url}/kv/greeting`,
-      `Its secret, for the nodes' /debug and /membership, is in: ${
-        live.requireLaunched("name its secret").secretFile
-      }`,
+      `Its secret, for the nodes' /debug and /membership, is in: ${secretFile}`,
     ].join("\n"),
   );
 }

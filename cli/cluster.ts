@@ -259,10 +259,9 @@ async function main(): Promise<void> {
   warnOfIgnoredToken(log);
   for (const warning of cluster.warnings) log(`warning: ${warning}`);
   for (const id of cluster.withoutData) {
+    const { data } = cluster.node(id);
     log(
-      `node ${id} has no data in ${
-        cluster.node(id).data
-      }, and begins with an empty disk: it gets its ` +
+      `node ${id} has no data in ${data}, and begins with an empty disk: it gets its ` +
         "data from the other nodes, and answers no reads until then",
     );
   }

@@ -112,12 +112,10 @@ async function grade(dir: string, flags: Flags, checks: Checks): Promise<void> {
   const { jobs, ambiguities } = jobsFor(uploads, files.flat(), lessons);
   const problems = jobs.filter(({ tasks }) => tasks[0] === FILE_TASK);
   for (const { file } of problems) log(`warning: ${(file as Grade).detail}`);
+  const hasZip = files.flat().some(({ entry }) => /\.zip\b/i.test(entry.path));
   // With nothing to grade, and no zip file that may just be damaged, the directory is most likely
   // the wrong one. The command fails here so that earlier marks are not overwritten.
-  if (
-    jobs.length === problems.length &&
-    !files.flat().some(({ entry }) => /\.zip\b/i.test(entry.path))
-  ) {
+  if (jobs.length === problems.length && !hasZip) {
     const wanted = "a file saved at /learn, or a student's folder with a file such as clocks.ts";
     fail(printable(`'${dir}' must hold ${wanted}: it holds neither`), EXIT_REFUSED);
   }

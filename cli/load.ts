@@ -254,11 +254,8 @@ function warnOfBusyGenerator(
 ): void {
   const share = (user + system) / 1_000 / elapsedMs;
   if (share < BUSY_SHARE || elapsedMs < 1_000) return;
-  log(
-    `warning: this command needed ${
-      Math.round(100 * share)
-    }% of a core, so latencies may be its own`,
-  );
+  const percent = Math.round(100 * share);
+  log(`warning: this command needed ${percent}% of a core, so latencies may be its own`);
 }
 
 async function main(): Promise<void> {

@@ -107,10 +107,9 @@ function variable(env: Variables, name: string, min: number, max = 2 ** 32): num
   const text = env[name];
   const value = wholeNumberIn(text ?? "", min, max);
   if (value !== undefined) return value;
+  const found = text === undefined ? "not set" : `'${text}'`;
   throw new ShardError(
-    `--shard auto needs ${name} to be a whole number from ${min} to ${max}: it is ${
-      text === undefined ? "not set" : `'${text}'`
-    }`,
+    `--shard auto needs ${name} to be a whole number from ${min} to ${max}: it is ${found}`,
   );
 }
 

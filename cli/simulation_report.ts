@@ -51,9 +51,9 @@ function describeFigures(figures: readonly Row[]): string[] {
   const lines = figures.map((row) => {
     const { operation, throughput, mean, p50, p99, p999 } = readable(row);
     if (mean === null) return `  ${operation}: none succeeded`;
-    return `  ${operation}: throughput ${
-      throughput ?? "unlimited"
-    } a second; latency in ms: mean ${mean}, p50 ${p50}, p99 ${p99}, p99.9 ${p999}`;
+    const latencies = `mean ${mean}, p50 ${p50}, p99 ${p99}, p99.9 ${p999}`;
+    const rate = throughput ?? "unlimited";
+    return `  ${operation}: throughput ${rate} a second; latency in ms: ${latencies}`;
   });
   return lines.join().includes("†") ? [...lines, `  ${TOO_FEW_NOTE}`] : lines;
 }
@@ -86,12 +86,12 @@ function describeExcused({ excused, excusedOperations = [], storedLost = 0 }: Ch
  */
 function describeBudget({ budget }: Pick<RunResult, "budget">): string[] {
   const { within, beyond, excusedReads, excusedWrites } = budget;
+  const total = within + beyond;
+  if (total === 0) return [];
   // The percentage is rounded down, so that 100% really means all operations.
-  const percent = Math.floor(1_000 * within / (within + beyond)) / 10;
-  return within + beyond === 0 ? [] : [
-    `fault budget: ${within} of ${
-      within + beyond
-    } successful operations within it (${percent}%); ` +
+  const percent = Math.floor(1_000 * within / total) / 10;
+  return [
+    `fault budget: ${within} of ${total} successful operations within it (${percent}%); ` +
     `beyond it, ${plural(excusedReads, "read")} and ${plural(excusedWrites, "write")} were excused`,
   ];
 }
@@ -116,18 +116,16 @@ function isUnused({ found, examined }: CheckResult): boolean {
 export function describeFuzz(summary: FuzzSummary, realMs: number): string {
   const { ok, failed, indeterminate } = summary.operations;
   const seconds = realMs / 1_000;
+  const seedsPerSecond = (summary.seeds / seconds).toFixed(1);
+  const virtualHours = (summary.virtualUs / 3_600_000_000).toFixed(1);
   const situations = Object.entries(summary.sometimes).filter(([name]) =>
     !name.startsWith("guard ")
   );
   const guards = GUARDS.map((name) => [name, summary.sometimes[`guard ${name}`]])
     .filter(([, runs]) => runs !== undefined);
   return [
-    `${summary.seeds} seeds in ${formatSeconds(realMs)} (${
-      (summary.seeds / seconds).toFixed(1)
-    } a ` +
-    `second), ${summary.events} events, ${
-      (summary.virtualUs / 3_600_000_000).toFixed(1)
-    } virtual hours`,
+    `${summary.seeds} seeds in ${formatSeconds(realMs)} (${seedsPerSecond} a second), ` +
+    `${summary.events} events, ${virtualHours} virtual hours`,
     `${ok + failed + indeterminate} operations: ${ok} ok, ${failed} failed, ` +
     `${indeterminate} indeterminate`,
     `faults: ${counts(summary.faults) || "none"}`,

@@ -137,11 +137,9 @@ async function main(): Promise<void> {
       await write(join(out, "reports", name, "index.html"), reportInSite(html));
     }
   } catch (error) {
-    if (
-      !(error instanceof Deno.errors.PermissionDenied || error instanceof Deno.errors.NotADirectory)
-    ) {
-      throw error;
-    }
+    const isUnwritable = error instanceof Deno.errors.PermissionDenied ||
+      error instanceof Deno.errors.NotADirectory;
+    if (!isUnwritable) throw error;
     fail(`--out must be a directory that can be written: '${out}': ${error.message}`, EXIT_REFUSED);
   }
   await close();

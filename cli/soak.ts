@@ -93,12 +93,11 @@ async function readOptions(): Promise<Options> {
     .option("--json", "prints one JSON line");
   const listed = (acts: typeof ACTS) =>
     acts.map((act) => `  ${act.padEnd(10)} ${ABOUT_ACTS[act]}`).join("\n");
+  const furtherActs = FURTHER_ACTS.join(", ").replace(/(.{70,}?) /g, "$1\n  ");
   command.addHelpText(
     "after",
     `\nActs:\n${listed(ACTS.filter((act) => !isOperatorAct(act)))}\n\n` +
-      `These names of a scenario's faults are acts too, but not part of all:\n  ${
-        FURTHER_ACTS.join(", ").replace(/(.{70,}?) /g, "$1\n  ")
-      }\n\n` +
+      `These names of a scenario's faults are acts too, but not part of all:\n  ${furtherActs}\n\n` +
       "Acts on clusters that are started by hand, in later parts of the run. Each happens at\n" +
       `least once, even if the load then lasts longer:\n${listed(ACTS.filter(isOperatorAct))}`,
   );
@@ -131,12 +130,10 @@ async function readOptions(): Promise<Options> {
       onAct: (act, nodes, atMs) => log(`${formatSeconds(atMs)} ${act} ${nodes.join(", ")}`),
       onFailedAct: (failure) => log(`FAIL ${describeFailedAct(failure)}`),
       onHealing,
-      onRound: ({ rounds, loadMs, operations: { acknowledged } }) =>
-        log(
-          `round ${rounds} ok: ${acknowledged} acknowledged writes in ${
-            formatSeconds(loadMs)
-          } of load`,
-        ),
+      onRound: ({ rounds, loadMs, operations: { acknowledged } }) => {
+        const duration = formatSeconds(loadMs);
+        log(`round ${rounds} ok: ${acknowledged} acknowledged writes in ${duration} of load`);
+      },
     },
   };
 }

@@ -56,21 +56,18 @@ export async function acceptLoss(
 function describe(losses: Losses): string[] {
   const { lost, doubtful, missing } = losses;
   const ranges = lost.starts.length + doubtful.starts.length;
+  const allRanges = formatRanges({ ranges, share: lost.share + doubtful.share });
+  const lostRanges = formatRanges({ ranges: lost.starts.length, share: lost.share });
+  const doubtfulRanges = formatRanges({ ranges: doubtful.starts.length, share: doubtful.share });
   return [
-    `Plan: give up the missing data of ${
-      formatRanges({ ranges, share: lost.share + doubtful.share })
-    }.`,
+    `Plan: give up the missing data of ${allRanges}.`,
     "",
     ...[
       lost.starts.length > 0 &&
-      `Lost: ${
-          formatRanges({ ranges: lost.starts.length, share: lost.share })
-        }. Keys that were written there since the ` +
+      `Lost: ${lostRanges}. Keys that were written there since the ` +
         "loss stay. All other keys there become absent.",
       doubtful.starts.length > 0 &&
-      `In doubt: ${
-          formatRanges({ ranges: doubtful.starts.length, share: doubtful.share })
-        }. Their keys stay as they ` +
+      `In doubt: ${doubtfulRanges}. Their keys stay as they ` +
         "are now. Writes and deletes that only the missing disks have are given up.",
       missing.length > 0 &&
       `Missing disks: ${namesOf(missing)}. Reaping goes on, which makes them outdated.`,

@@ -50,7 +50,7 @@ export async function showKey(access: Access, key: string): Promise<number> {
   const start = view.ranges[place.partition]?.start ?? "";
   const lost = losses.lost.starts.includes(start);
   const doubtful = losses.doubtful.starts.includes(start);
-  const state = lost ? "lost" : doubtful && "in doubt";
+  const state = lost ? "lost" : "in doubt";
   const facts = { key, range: place.partition, owners, consistent, lost, doubtful, nodes };
   report(access.isJson, facts, [
     `Key ${JSON.stringify(key)} is in range ${place.partition}, owned by ${owners.join(", ")}.`,
@@ -59,7 +59,7 @@ export async function showKey(access: Access, key: string): Promise<number> {
     "",
     ...nodes.flatMap(({ id, error }) => error === null ? [] : `${id}: ${error}`),
     verdict,
-    ...state
+    ...lost || doubtful
       ? [`Its range is ${state}: a missing disk may have versions of it. See \`status\`.`]
       : [],
   ]);

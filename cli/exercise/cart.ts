@@ -148,9 +148,8 @@ export const cart: Step = {
       const read = put.parents.map((write) => written.get(write) ?? EMPTY);
       const listed = ({ items }: Cart) => `[${items.map(({ item }) => item).join(", ")}]`;
       const own = last.get(by) ?? EMPTY;
-      const reads = `  ${by} has ${listed(own)}, reads ${
-        read.map(listed).join(" and ") || "nothing"
-      }`;
+      const siblings = read.map(listed).join(" and ") || "nothing";
+      const reads = `  ${by} has ${listed(own)}, reads ${siblings}`;
       story.push(`${reads}, and merges:`);
       const cart = changed(read.reduce((a, b) => mergeCarts(calls, a, b), own), by, put);
       const change = put.item === undefined ? `removes ${put.removes}` : `adds ${put.item}`;

@@ -90,9 +90,8 @@ function explained(original: Scenario, failure: Failure, exercise: Exercise, out
     const path = join(out, `${name.replaceAll(" ", "-")}.json`);
     Deno.mkdirSync(out, { recursive: true });
     Deno.writeTextFileSync(path, formatScenario(original));
-    return `The next run fails.\n\n${failure.text}\nreplay: ${
-      commandFor(file, "--replay", path)
-    }\n`;
+    const replay = commandFor(file, "--replay", path);
+    return `The next run fails.\n\n${failure.text}\nreplay: ${replay}\n`;
   }
 }
 
@@ -105,9 +104,8 @@ export function firstFailure(exercise: Exercise, seeds: number, out: string): st
     const original = exercise.step.scenario(seed);
     const failure = failureOf(original, exercise);
     if (failure === null) continue;
-    return `${seed - 1} of ${seeds} clusters passed. ${
-      explained(original, failure, exercise, out)
-    }`;
+    const explanation = explained(original, failure, exercise, out);
+    return `${seed - 1} of ${seeds} clusters passed. ${explanation}`;
   }
   return null;
 }

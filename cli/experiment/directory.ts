@@ -259,9 +259,8 @@ function requireDisjoint(runs: readonly (StoredRun & { readonly dir: string })[]
 
 function describeMissing(runs: readonly StoredRun[], missing: readonly number[]): string | null {
   if (missing.length === 0) return null;
-  const summary = `${missing.length} of ${
-    runs[0]?.header.points
-  } points are missing, so nothing was checked`;
+  const total = runs[0]?.header.points;
+  const summary = `${missing.length} of ${total} points are missing, so nothing was checked`;
   const [n] = runs.flatMap(({ header }) => parseShard(header.shard ?? "")?.n ?? []);
   if (n === undefined) return summary;
   const numbers = [...new Set(missing.map((index) => index % n + 1))].toSorted((a, b) => a - b);

@@ -18,6 +18,13 @@ export function describe(report: SoakReport): string {
   const acts = ACT_NAMES.filter((act) => report.acts[act] > 0)
     .map((act) => `${report.acts[act]} ${act}`);
   const both = (pick: (from: Availability) => Share) => shareOf(pick(whole), pick(cut));
+  const served = shareOf(whole.gets, whole.puts, cut.gets, cut.puts);
+  const succeeded = shareOf(
+    attempts.whole.gets,
+    attempts.whole.puts,
+    attempts.cut.gets,
+    attempts.cut.puts,
+  );
   return [
     `Cluster ${report.cluster}: ${report.nodes} nodes, N=${report.n} R=${report.r} W=${report.w}, ` +
     `${report.clients} clients for ${formatSeconds(report.loadMs)}` +
@@ -27,18 +34,14 @@ export function describe(report: SoakReport): string {
     `  gets          ${gets} = ${gets - getsFailed} answered + ${getsFailed} failed`,
     `  puts          ${puts} = ${acknowledged} acknowledged + ${failed} failed + ` +
     `${indeterminate} indeterminate`,
-    `  served        ${
-      shareOf(whole.gets, whole.puts, cut.gets, cut.puts)
-    } by nodes that were up: ` +
+    `  served        ${served} by nodes that were up: ` +
     `gets ${both((from) => from.gets)}, puts ${both((from) => from.puts)}`,
     ...unservedLines(availability.unserved),
     ...(excluded === 0 ? [] : [
       `                ${excluded} more failed while too few nodes were up, or met only dead ones`,
     ]),
     `                during partitions ${shareOf(cut.gets, cut.puts)}`,
-    `  attempts      ${
-      shareOf(attempts.whole.gets, attempts.whole.puts, attempts.cut.gets, attempts.cut.puts)
-    } succeeded at the first node asked, or the next`,
+    `  attempts      ${succeeded} succeeded at the first node asked, or the next`,
     `  suspicions    ${report.falseSuspicions} of nodes that nothing had happened to`,
     ...acceptedOf(report).map((text) => `  given up      ${text} after the load`),
     "",
@@ -105,9 +108,8 @@ export function describeFailedAct({ act, node, why }: FailedAct): string {
 function lostLines(lost: SoakReport["verdict"]["lost"]): string[] {
   return lost.slice(0, SHOWN_MAX).map(({ key, element, coordinator, acks, hints, atMs }) => {
     const forWhom = hints.map(({ holder, for: target }) => `${holder} for ${target}`);
-    return `        lost: '${element}' of ${key}, acknowledged at ${
-      formatSeconds(atMs)
-    } by ${coordinator}, ` +
+    const at = formatSeconds(atMs);
+    return `        lost: '${element}' of ${key}, acknowledged at ${at} by ${coordinator}, ` +
       `on ${acks.join(", ")}${forWhom.length === 0 ? "" : `; hints: ${forWhom.join(", ")}`}`;
   });
 }

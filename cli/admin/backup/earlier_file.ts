@@ -146,9 +146,8 @@ function reasonFromDifferences(
   // not come from an abandoned restore.
   const revived = isComplete && !abandonedRestoreOf(head, origin.members) ? found.revived : 0;
   if (lacking + revived === 0) return null;
-  const changes = `has writes or deletes of ${
-    plural(lacking + revived, "key")
-  } that this export lacks`;
+  const changedKeys = plural(lacking + revived, "key");
+  const changes = `has writes or deletes of ${changedKeys} that this export lacks`;
   return {
     text: isRestored
       ? `is from before a restore, ${changes}`

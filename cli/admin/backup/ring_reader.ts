@@ -218,12 +218,13 @@ export class RingReader {
 
   private noOwner(position: Position, pages: readonly RecordPage[]): ClusterError {
     const causes = this.absences(pages).map(([id, why]) => `${id}: ${why}`).join("; ");
+    const why = causes || "it is being moved, or is lost: see `status`";
+    const advice = pages.length > 0
+      ? PARTIAL_ADVICE
+      : "--store FILE exports the file of a stopped node";
     return new ClusterError(
       "failed",
-      `the range at ${position} has no reachable owner with complete data ` +
-        `(${causes || "it is being moved, or is lost: see `status`"}). ${
-          pages.length > 0 ? PARTIAL_ADVICE : "--store FILE exports the file of a stopped node"
-        }`,
+      `the range at ${position} has no reachable owner with complete data (${why}). ${advice}`,
     );
   }
 }
