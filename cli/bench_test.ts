@@ -76,13 +76,13 @@ Deno.test("a load writes its own new keys and reads existing ones", async () => 
     return new Response("");
   };
   await withServer(handle, async (host) => {
-    const puts = await runBenchLoad(load(host, { countMost: 7 }));
+    const puts = await runBenchLoad(load(host, { countMax: 7 }));
     assert.deepEqual([puts.ok, puts.failed], [7, 0]);
     assert.equal(puts.latencies.count, 7);
     const keys = Array.from({ length: 7 }, (_, i) => `PUT /kv/p-${1 + 2 * i} 100`);
     assert.deepEqual(seen.splice(0).sort(), keys.sort());
 
-    await runBenchLoad(load(host, { operation: "get", countMost: 50 }));
+    await runBenchLoad(load(host, { operation: "get", countMax: 50 }));
     for (const line of seen.splice(0)) assert.match(line, /^GET \/kv\/p-[0-9] 0$/);
   });
 });
@@ -98,10 +98,10 @@ Deno.test("an overwrite sends the context of the last put, and the keys take tur
   await withServer(handle, async (host) => {
     const given = { clients: 1, firstKey: 0, stride: 1, keys: 2 };
     const { contexts } = await runBenchLoad(
-      load(host, { ...given, countMost: 2, contexts: new Map() }),
+      load(host, { ...given, countMax: 2, contexts: new Map() }),
     );
     await runBenchLoad(
-      load(host, { ...given, operation: "overwrite", countMost: 3, contexts }),
+      load(host, { ...given, operation: "overwrite", countMax: 3, contexts }),
     );
   });
   assert.deepEqual(seen, [
@@ -149,12 +149,12 @@ Deno.test("waiting calls share a batch, each with its own context and status", a
   };
   await withServer(handle, async (host) => {
     const given = { dialect: "multiplex", contexts: new Map([["p-1", "old "]]) } as const;
-    const many = await runBenchLoad(load(host, { ...given, clients: 40, countMost: 40 }));
+    const many = await runBenchLoad(load(host, { ...given, clients: 40, countMax: 40 }));
     assert.deepEqual(seen.splice(0).sort(), ["POST 32", "POST 8"]);
     assert.deepEqual([many.ok, many.failed], [38, 2]);
     assert.match(many.failure ?? "", /^503 /);
     assert.deepEqual([many.contexts.get("p-1"), many.contexts.get("p-7")], ["old p-1", "p-7"]);
-    await runBenchLoad(load(host, { ...given, clients: 1, countMost: 2 }));
+    await runBenchLoad(load(host, { ...given, clients: 1, countMax: 2 }));
     assert.deepEqual(seen, ["PUT 1", "PUT 1"]);
   });
 });
@@ -162,7 +162,7 @@ Deno.test("waiting calls share a batch, each with its own context and status", a
 Deno.test("a refused batch fails each of its calls", async () => {
   await withServer(() => new Response("no such route", { status: 404 }), async (host) => {
     const { failed, failure } = await runBenchLoad(
-      load(host, { dialect: "multiplex", countMost: 3 }),
+      load(host, { dialect: "multiplex", countMax: 3 }),
     );
     assert.deepEqual([failed, failure], [3, "404 from POST /kv: no such route"]);
   });
@@ -262,7 +262,7 @@ Deno.test("profiles are summed up by function and by file, without idle time", (
 
 Deno.test("a load counts failures separately and reports the first one", async () => {
   await withServer(() => new Response("no room", { status: 503 }), async (host) => {
-    const { ok, failed, failure, latencies } = await runBenchLoad(load(host, { countMost: 4 }));
+    const { ok, failed, failure, latencies } = await runBenchLoad(load(host, { countMax: 4 }));
     assert.deepEqual([ok, failed, failure, latencies.count], [0, 4, "503 no room", 0]);
   });
 });
@@ -283,7 +283,7 @@ async function loadOnEtcd(
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   try {
     const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-    return await runBenchLoad(load(host, { dialect: "etcd", countMost: 4, ...given }));
+    return await runBenchLoad(load(host, { dialect: "etcd", countMax: 4, ...given }));
   } finally {
     await new Promise((resolve) => server.close(resolve));
   }
@@ -320,7 +320,7 @@ Deno.test("etcd's clients share a connection, and put values beyond its windows"
 Deno.test("etcd's clients get more than a window of values, and acknowledge", async () => {
   const large = Buffer.concat([FOUND], 1_048_576);
   const seen = new Set<string>();
-  const { ok } = await loadOnEtcd({ operation: "get", countMost: 20 }, (stream, request, path) => {
+  const { ok } = await loadOnEtcd({ operation: "get", countMax: 20 }, (stream, request, path) => {
     stream.session?.ping((error) => {
       seen.add(`${path} ${request.length} ${error} ${stream.session?.pendingSettingsAck}`);
       reply(stream, large);

@@ -49,7 +49,7 @@ export interface BenchLoad {
   readonly valueBytes: number;
   readonly durationMs: number;
   /** If set, the load ends after this many operations. */
-  readonly countMost?: number;
+  readonly countMax?: number;
   /**
    * The contexts that earlier puts returned, by key, which overwrites need. If absent, no contexts
    * are recorded.
@@ -89,7 +89,7 @@ export async function runBenchLoad(load: BenchLoad): Promise<LoadOutcome> {
   const { tallies, elapsedMs } = await runLoad({
     mix: [{ operation, share: 1 }],
     arrivals: { kind: "closed", concurrency: load.clients },
-    count: load.countMost ?? COUNT_MAX,
+    count: load.countMax ?? COUNT_MAX,
     durationMs: load.durationMs,
     keys: operation === "get" ? uniform(load.keys, { prefix }) : inOrder({
       prefix,

@@ -52,7 +52,7 @@ export interface BenchOptions {
 interface Turn {
   readonly prefix: string;
   readonly durationMs: number;
-  readonly countMost?: number;
+  readonly countMax?: number;
   /** True to send each call in its own request, even to a system that is measured with batches. */
   readonly isSingle?: boolean;
 }
@@ -217,7 +217,7 @@ class StoreUnderLoad {
   async fill(): Promise<void> {
     for (const valueBytes of this.options.valueBytes) {
       const kind = this.fillKind("put", valueBytes);
-      await this.run(kind, { prefix: prefixOf(kind), countMost: this.keysOf(valueBytes) });
+      await this.run(kind, { prefix: prefixOf(kind), countMax: this.keysOf(valueBytes) });
     }
   }
 
@@ -227,10 +227,10 @@ class StoreUnderLoad {
    */
   async warmUp(prefix: string, count: number, isSingle: boolean): Promise<void> {
     const [valueBytes = 0] = this.options.valueBytes;
-    const countMost = Math.ceil(count / 2);
-    await this.run(this.fillKind("put", valueBytes), { prefix, countMost, isSingle });
+    const countMax = Math.ceil(count / 2);
+    await this.run(this.fillKind("put", valueBytes), { prefix, countMax, isSingle });
     const gets = this.fillKind("get", valueBytes);
-    await this.run(gets, { prefix: prefixOf(gets), countMost, isSingle });
+    await this.run(gets, { prefix: prefixOf(gets), countMax, isSingle });
   }
 
   private fillKind(operation: BenchOperation, valueBytes: number): LoadKind {
@@ -294,7 +294,7 @@ class StoreUnderLoad {
   }
 
   /**
-   * Divides a load among the workers, and returns the outcome of each. With `countMost`, they make
+   * Divides a load among the workers, and returns the outcome of each. With `countMax`, they make
    * that many operations in total.
    */
   private async onWorkers(
@@ -320,7 +320,7 @@ class StoreUnderLoad {
         stride: workers,
         valueBytes,
         durationMs: how.durationMs,
-        ...(how.countMost === undefined ? {} : { countMost: share(how.countMost) }),
+        ...(how.countMax === undefined ? {} : { countMax: share(how.countMax) }),
         ...(keepsContexts ? { contexts: this.contexts } : {}),
         seed: `${how.prefix}${i}`,
       });

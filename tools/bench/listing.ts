@@ -46,7 +46,7 @@ async function load(operation: "put" | "get", clients: number): Promise<number> 
     stride: 1,
     valueBytes: 100,
     seed: crypto.randomUUID(),
-    ...operation === "put" ? { countMost: keys, durationMs: 3_600_000 } : { durationMs: TURN_MS },
+    ...operation === "put" ? { countMax: keys, durationMs: 3_600_000 } : { durationMs: TURN_MS },
   });
   assert.equal(failure, null);
   const recorder = new LatencyRecorder();
