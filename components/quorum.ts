@@ -26,17 +26,17 @@ export function explainQuorum(
   const replicas = Math.min(n, Math.max(1, nodes));
   const overlapping = r + w > replicas;
   const bound = replicas === n ? `N = ${n}` : `${replicas}, the owners on ${replicas} nodes`;
+  const spareForReads = spare(replicas - r);
+  const spareForWrites = spare(replicas - w);
+  const consequence = nodes > n ? "stand-ins are needed" : "requests fail";
   return {
     overlapping,
     rule: `R + W = ${r + w} ${overlapping ? ">" : "≤"} ${bound}`,
     meaning: overlapping
       ? "Every read has an answer from a node that stored the last acknowledged write, as long as the key’s owners are up."
       : "A read can miss the last acknowledged write for a while: faster, but sometimes stale.",
-    failures: `Of a key’s ${plural(replicas, "owner")}, ${
-      spare(replicas - r)
-    } can be down for reads and ${spare(replicas - w)} for writes before ${
-      nodes > n ? "stand-ins are needed" : "requests fail"
-    }.`,
+    failures: `Of a key’s ${plural(replicas, "owner")}, ${spareForReads} can be down for ` +
+      `reads and ${spareForWrites} for writes before ${consequence}.`,
   };
 }
 

@@ -90,13 +90,10 @@ export default function ClusterPage(props: ClusterPageProps) {
 
 function Views({ model }: ModelProps) {
   const isLoadOver = useComputed(() => model.isLoadWide.value && model.load.current.value === null);
+  const loadClass = model.isLoadWide.value ? "cockpit-loading" : "";
   return (
     <>
-      <div
-        class={`cockpit-views is-${model.view.value} ${
-          model.isLoadWide.value ? "cockpit-loading" : ""
-        }`}
-      >
+      <div class={`cockpit-views is-${model.view.value} ${loadClass}`}>
         <div class="cockpit-tabs">
           <ClusterTabs model={model} />
         </div>

@@ -64,18 +64,16 @@ export default function ClustersPage(props: ClustersPageProps) {
 function ClusterItem({ cluster }: { readonly cluster: ClusterSummary }) {
   const { config, nodes } = cluster;
   const running = nodes.filter((node) => node.state === "running");
+  const size = running.length === nodes.length
+    ? plural(running.length, "node")
+    : `${running.length} of ${plural(nodes.length, "node")} running`;
   return (
     <li>
       <a href={`/clusters/${cluster.id}`}>{cluster.id}</a>
       <p>
         {cluster.state === "starting" && <span aria-busy="true">starting</span>}
         {cluster.state === "failed" && <span class="state state-crashed">did not start</span>}
-        {cluster.state === "running" &&
-          `${
-            running.length === nodes.length
-              ? plural(running.length, "node")
-              : `${running.length} of ${plural(nodes.length, "node")} running`
-          }`}
+        {cluster.state === "running" && size}
         {cluster.state === "ending" && "ending"}
         {cluster.isAttached && ", attached"}
         , N {config.n}, R {config.r}, W {config.w}

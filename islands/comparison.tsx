@@ -100,8 +100,7 @@ function differenceSentence(
   // its settings.
   const place = first.slice(0, -4).map((value, i) => `${heads[i]}: ${value}`).join("; ");
   const [figure, a, b] = first.slice(-4).map((value) => value ?? "missing");
-  return `“${figure}” is ${a} in ${heads.at(-3)} and ${b} in ${heads.at(-2)}${
-    place && ` (${place})`
-  }. ` +
+  const where = place === "" ? "" : ` (${place})`;
+  return `“${figure}” is ${a} in ${heads.at(-3)} and ${b} in ${heads.at(-2)}${where}. ` +
     `In all, ${formatCount(rowCount)} of ${plural(compared, "figure")} differ.`;
 }

@@ -136,12 +136,10 @@ export function describeAnswer(
   const at = formatMs(servedMs);
   if (outcome === "ok" || outcome === "absent") return `${needed} needed, client answered at ${at}`;
   if (outcome === "range-lost") return `no value in a lost range: error at ${at}`;
-  const got =
-    replicaTimings.filter(({ outcome, toMs }) =>
-      outcome === "answered" && toMs !== null && toMs <= servedMs
-    )
-      .length;
-  return `${needed} needed, ${got} answered: error at ${at}`;
+  const inTime = replicaTimings.filter(({ outcome, toMs }) =>
+    outcome === "answered" && toMs !== null && toMs <= servedMs
+  );
+  return `${needed} needed, ${inTime.length} answered: error at ${at}`;
 }
 
 /** Returns round tick values for an axis from 0 to `end`, with at most `stepsMax` intervals. */

@@ -36,14 +36,13 @@ function describeCut(fault: FaultOrder): string {
   const own = ownSide(fault);
   const node = listed(own);
   if (direction === "in") {
-    return `${node} ${wordFor(own.length, "gets", "get")} no messages from ${
-      peer ?? "any other node"
-    }`;
+    const sender = peer ?? "any other node";
+    return `${node} ${wordFor(own.length, "gets", "get")} no messages from ${sender}`;
   }
   if (direction === "out") {
-    return `${peer ?? "no other node"} gets ${
-      peer === undefined ? "" : "no "
-    }messages from ${node}`;
+    return peer === undefined
+      ? `no other node gets messages from ${node}`
+      : `${peer} gets no messages from ${node}`;
   }
   return peer === undefined || own.length > 1
     ? `${node} ${wordFor(own.length, "is", "are")} cut off from ${peer ?? "all other nodes"}`

@@ -75,11 +75,11 @@ function QuorumsView({ model, place, timing }: QuorumsViewProps) {
     if (timing !== null && !isOwn) frame.current?.scrollIntoView({ block: "start" });
   }, [timing]);
   const method = request?.timing.method;
+  const whose = isOwn ? "your last" : "this";
+  const verb = method === "get" ? "found" : "stored";
   const found = method === undefined
     ? "A get shows its copies."
-    : `The chips are what ${isOwn ? "your last" : "this"} ${method} ${
-      method === "get" ? "found" : "stored"
-    }.`;
+    : `The chips are what ${whose} ${method} ${verb}.`;
   const owners = place === null ? "" : `${describeOwners(place, model.ringNodes.value)} ${found}`;
   const caption = `${owners} ${describeHolders(model.hints.value) ?? ""}`.trim();
   return (

@@ -76,9 +76,8 @@ export function liveScene({ nodes, seats, place, hints, faults, request }: LiveS
 
 function quorumOf(request: ShownRequest) {
   const { method, coordinator, needed, outcome, servedMs, replicaTimings } = request.timing;
-  const arrivals = replicaTimings.filter((replica) => replica.outcome === "answered").map((
-    replica,
-  ) => ({
+  const answered = replicaTimings.filter((replica) => replica.outcome === "answered");
+  const arrivals = answered.map((replica) => ({
     node: replica.node,
     isOwner: replica.primary,
     at: replica.toMs ?? Infinity,

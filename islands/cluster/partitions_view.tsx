@@ -53,13 +53,12 @@ export function PartitionsView({ model, ring, place }: PartitionsViewProps) {
       model.selection.value = { kind: "range", range: ring.rangeAt(positionAt(turn)) },
   };
   const isNear = zoom.factor > 1;
-  const near = `${zoom.factor} times nearer${
-    rangesInView(ring, zoom).length > 0 ? ", with the owners of each partition" : ""
-  }.`;
-  const ghosts = `Dashed arcs outside: partitions that ${
-    model.change.planned.value === null ? "are still to be copied" : "would be copied"
-  }, in the colour of their new owner.`;
-  const wholeRing = moves.length > 0 ? ghosts : describeTracks(ring.n);
+  const labels = rangesInView(ring, zoom).length > 0 ? ", with the owners of each partition" : "";
+  const zoomedCaption = `${zoom.factor} times nearer${labels}.`;
+  const copied = model.change.planned.value === null ? "are still to be copied" : "would be copied";
+  const wholeCaption = moves.length > 0
+    ? `Dashed arcs outside: partitions that ${copied}, in the colour of their new owner.`
+    : describeTracks(ring.n);
   const band = (layout: Layout) => (
     <Partitions {...tracks} layout={layout} name={place?.key ?? null}>
       {moves.map(({ start, share, to }) => {
@@ -75,7 +74,7 @@ export function PartitionsView({ model, ring, place }: PartitionsViewProps) {
       title="The ring"
       level={2}
       fileName={`${model.cluster.value.id}-ring`}
-      caption={isNear ? near : wholeRing}
+      caption={isNear ? zoomedCaption : wholeCaption}
       columns={["node", "partitions", "share of the ring, %"]}
       rows={nodes.map(({ id }) => {
         const entry = shares.get(id);

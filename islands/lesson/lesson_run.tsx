@@ -96,10 +96,10 @@ interface SceneProps extends RunProps {
 }
 
 function Scene({ machine, run, picture }: SceneProps) {
-  const isFast =
-    useComputed(() =>
-      machine.playing.value && isForwarded(machine.pace.value ?? [], machine.at.value)
-    ).value;
+  const fastForward = useComputed(() =>
+    machine.playing.value && isForwarded(machine.pace.value ?? [], machine.at.value)
+  );
+  const isFast = fastForward.value;
   return (
     <div class={`lesson-scene ${isFast ? "is-forwarded" : ""}`}>
       <div>{picture}</div>

@@ -28,9 +28,8 @@ export function usePresenterKeys(player: LessonPlayer | null): void {
       if (move === undefined || shiftKey || ctrlKey || metaKey || altKey) return;
       // Form fields keep their keys. A presenter's remote must still work after a click in a
       // picture, so a checkbox keeps none, and a picture's knob keeps only the arrow keys.
-      const fields = `select, textarea, input:not([type=checkbox]${
-        key.startsWith("Page") ? ", .picture-knob *" : ""
-      })`;
+      const knobs = key.startsWith("Page") ? ", .picture-knob *" : "";
+      const fields = `select, textarea, input:not([type=checkbox]${knobs})`;
       if (target instanceof Element && target.matches(fields)) return;
       const hasMachine = document.querySelector(".time-machine") !== null;
       if (key.startsWith("Arrow") && hasMachine && !isPresenting) return;

@@ -211,10 +211,10 @@ export class LessonPlayer {
     const first = run.operations.find(({ startedAt }) => isNew(startedAt));
     // An update is a get and then a put, which starts when the get ends. The change lasts until
     // that put ends.
-    const last =
-      run.operations.find(({ client, startedAt }) =>
-        client === first?.client && startedAt === first.endedAt
-      ) ?? first;
+    const second = run.operations.find(({ client, startedAt }) =>
+      client === first?.client && startedAt === first.endedAt
+    );
+    const last = second ?? first;
     const changedAt = fault?.at ?? last?.endedAt;
     const metAt = task === null ? undefined : judge(task, run).at;
     const times = [changedAt, metAt].filter((at) => at !== undefined);

@@ -38,7 +38,8 @@ export function MeasuredLatencies(
     if (file === undefined) return;
     const chosen = await readChosenFile(file, "table");
     if ("error" in chosen) {
-      [summaryText.value, problem.value] = [null, chosen.error];
+      summaryText.value = null;
+      problem.value = chosen.error;
       return;
     }
     text.value = chosen.text;

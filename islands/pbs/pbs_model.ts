@@ -36,6 +36,7 @@ export const SEED = 1;
 const N_MAX = 10;
 const MS_MAX = 60_000;
 const PERCENT_MIN = 0.001;
+const PROFILE_NAMES = PROFILES.map(({ name }) => name).join(", ");
 
 const ms = { kind: "number", isWhole: false, least: 0, most: MS_MAX } as const;
 
@@ -78,9 +79,8 @@ export const MODEL_FIELDS: readonly FieldDeclaration[] = [
     name: "latency",
     label: "Latency",
     unit: "ms",
-    why: `One way between nodes. A measured system (${
-      PROFILES.map(({ name }) => name).join(", ")
-    }), a distribution such as exp(0.2), or one for each leg: W=exp(0.1);A,R,S=exp(1)`,
+    why: `One way between nodes. A measured system (${PROFILE_NAMES}), ` +
+      "a distribution such as exp(0.2), or one for each leg: W=exp(0.1);A,R,S=exp(1)",
     input: { kind: "text" },
     default: "LNKD-DISK",
   },
@@ -141,12 +141,11 @@ export function pbsState(query: URLSearchParams): PbsState {
     ADDRESS_FIELDS.map(({ name, default: usual }) => [name, query.get(name)?.trim() ?? usual]),
   );
   if (Number(values["consistent"]) > 0) values["consistent"] += "%";
-  const [r, w] = ["r", "w"].map((name) => Number(query.get(name)));
+  const r = Number(query.get("r"));
+  const w = Number(query.get("w"));
   const n = Number(values["n"]);
-  const isChosen = [r, w].every((count) =>
-    Number.isInteger(count) && count as number >= 1 && count as number <= n
-  );
-  return { values, chosen: isChosen ? { r: r as number, w: w as number } : null };
+  const isChosen = [r, w].every((count) => Number.isInteger(count) && count >= 1 && count <= n);
+  return { values, chosen: isChosen ? { r, w } : null };
 }
 
 /**
@@ -185,9 +184,8 @@ export function questionOf(
     if (isWithin && (!input.isWhole || Number.isInteger(value))) numbers[name] = value;
     else {
       const kind = input.isWhole ? "a whole number" : "a number";
-      errors[name] = `must be ${kind} from ${formatCount(input.least)} to ${
-        formatCount(input.most)
-      }: it is '${text}'`;
+      const range = `${formatCount(input.least)} to ${formatCount(input.most)}`;
+      errors[name] = `must be ${kind} from ${range}: it is '${text}'`;
     }
   }
   const share = values["consistent"];
@@ -199,9 +197,8 @@ export function questionOf(
   const legs = legsOf(latency, errors);
   const coordinator = WARS_COORDINATORS.find((choice) => choice === values["coordinator"]);
   if (coordinator === undefined) {
-    errors["coordinator"] = `must be one of ${WARS_COORDINATORS.join(", ")}: it is '${
-      values["coordinator"]
-    }'`;
+    const choices = WARS_COORDINATORS.join(", ");
+    errors["coordinator"] = `must be one of ${choices}: it is '${values["coordinator"]}'`;
   }
   if (Object.keys(errors).length > 0 || legs === null || coordinator === undefined) {
     return { errors };

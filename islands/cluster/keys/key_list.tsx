@@ -6,8 +6,8 @@ import type { ModelProps } from "../cluster_model.ts";
 export function KeyList({ model }: ModelProps) {
   const { keys } = model;
   const { list } = keys;
-  const { keys: rows = [], inDoubt = [], problem = null, isBusy, isOutdated } = list.shown.value ??
-    {};
+  const shown = list.shown.value;
+  const { keys: rows = [], inDoubt = [], problem = null, isBusy, isOutdated } = shown ?? {};
   const read = (key: string): void => {
     if (keys.busy.value !== null) return;
     keys.key.value = key;

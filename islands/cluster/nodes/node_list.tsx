@@ -32,7 +32,6 @@ function inShort(node: NodeView, all: readonly NodeView[]): string {
   if (suspected !== null) return suspected;
   if (node.state !== "running" || node.status === null) return "";
   const hints = hintsHeld(node.status.hints);
-  return `${formatCount(node.status.servedPerSecond)} requests/s${
-    hints > 0 ? `, ${plural(hints, "hint")}` : ""
-  }`;
+  const rate = `${formatCount(node.status.servedPerSecond)} requests/s`;
+  return hints > 0 ? `${rate}, ${plural(hints, "hint")}` : rate;
 }

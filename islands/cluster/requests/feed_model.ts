@@ -311,13 +311,13 @@ export function describe(event: ProtocolEvent): { kind: FeedKind; text: string }
         kind: "membership",
         text: `learned: ${event.member} ${MEMBER_STATUSES[event.memberStatus]}`,
       };
-    case "range-taken":
+    case "range-taken": {
+      const copied = `${plural(event.keys, "key")} in ${formatMs(event.tookUs / 1000)}`;
       return {
         kind: "membership",
-        text: `took over range ${event.range}${fromNode(event)}: ${plural(event.keys, "key")} in ${
-          formatMs(event.tookUs / 1000)
-        }`,
+        text: `took over range ${event.range}${fromNode(event)}: ${copied}`,
       };
+    }
     case "range-moved":
       return { kind: "membership", text: describeMove(event) };
     case "reaped":
