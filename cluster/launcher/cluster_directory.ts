@@ -317,11 +317,11 @@ function lockDirectory(directory: string): Deno.FsFile {
   if (!file.tryLockSync(true)) {
     file.close();
     const holder = holderIn(path);
+    const launcher = holder === "" ? "another launcher" : `the launcher with pid ${holder}`;
     throw new LaunchError(
       "refused",
-      `Cannot use ${directory}: ${
-        holder === "" ? "another launcher" : `the launcher with pid ${holder}`
-      } is running a cluster in it. Stop that cluster, or use another data directory`,
+      `Cannot use ${directory}: ${launcher} is running a cluster in it. ` +
+        "Stop that cluster, or use another data directory",
     );
   }
   file.truncateSync(0);

@@ -407,11 +407,10 @@ export class RunningCluster {
   private find(id: NodeId): SupervisedNode {
     const node = this.supervised.get(id);
     if (node !== undefined) return node;
+    const ids = [...this.supervised.keys()].join(", ");
     throw new LaunchError(
       "unfit",
-      `There is no node '${id}' in cluster ${this.id}: there are ${
-        [...this.supervised.keys()].join(", ")
-      }`,
+      `There is no node '${id}' in cluster ${this.id}: there are ${ids}`,
     );
   }
 }

@@ -10,9 +10,8 @@ Deno.test("soak: calls of a shared caller go in one batch, and each counts as a 
     sent.push(`${method} ${to}`);
     const written = { status: 200, context: "c", coordinator: "n1", acks: ["n1"], hints: [] };
     const refused = { status: 503, code: "overloaded", detail: "busy", definite: true };
-    const body = `${JSON.stringify({ id: 0, ...written })}\n${
-      JSON.stringify({ id: 1, ...refused })
-    }\n`;
+    const answers = [{ id: 0, ...written }, { id: 1, ...refused }];
+    const body = answers.map((answer) => `${JSON.stringify(answer)}\n`).join("");
     return Promise.resolve(
       new Response(body, { headers: { "content-type": "application/x-ndjson" } }),
     );

@@ -410,11 +410,8 @@ export class Operator {
       const puts = await forEachConcurrently(keys, (key) => clientOf(through).put(key, "", quorum));
       const errors = puts.flatMap((put) => errorOf(put) ?? []);
       if (errors.length === 0) continue;
-      throw new CheckFailure(
-        `${errors.length} of ${KEYS} puts through ${through.id} failed, the first with ${
-          errors[0]
-        }`,
-      );
+      const failed = `${errors.length} of ${KEYS} puts through ${through.id} failed`;
+      throw new CheckFailure(`${failed}, the first with ${errors[0]}`);
     }
     await this.wait();
     await cluster.client.setFaults(node, { disk: { full: false } });

@@ -66,9 +66,8 @@ export class SuspicionWatch {
    * suspicions.
    */
   async poll(): Promise<void> {
-    const calm = this.cluster.nodes.filter(({ id, state }) =>
-      state === "running" && this.isCalm(id)
-    )
+    const calm = this.cluster.nodes
+      .filter(({ id, state }) => state === "running" && this.isCalm(id))
       .map(({ id }) => id);
     await Promise.all(calm.map(async (observer) => {
       const suspects = await this.suspectsOf(observer);

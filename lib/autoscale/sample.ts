@@ -116,7 +116,7 @@ function sampleOf(reading: Reading, earlier: Reading["reports"]): Omit<Sample, "
   // While a node is down, copied keys are no sign of progress: a transfer that waits for that node
   // restarts again and again, and copies the latest writes each time.
   const hasMoved = rates.some(({ keys, ranges, hints }) =>
-    ranges > 0 || keys + hints > 0 && down.length === 0
+    ranges > 0 || (keys + hints > 0 && down.length === 0)
   );
   const progress = hasMoved ? "moving" : "waiting";
   const hasTransfers = receivers.length > 0 || leaving.length > 0;

@@ -85,10 +85,9 @@ export function warningsOf(cluster: PlannedCluster, freeBytes = Infinity): strin
   for (const { name, shareWithin } of requestsOf(cluster)) {
     const late = 1 - shareWithin(timeoutMs);
     if (late > 1 - IN_TIME_MIN) {
+      const latePercent = Math.ceil(100 * late);
       warnings.push(
-        `About ${
-          Math.ceil(100 * late)
-        }% of ${name} fail: the injected latency exceeds the timeout ` +
+        `About ${latePercent}% of ${name} fail: the injected latency exceeds the timeout ` +
           `of ${timeoutMs} ms.`,
       );
     } else if (shareWithin(patienceMs) < 0.5) {

@@ -92,10 +92,13 @@ export function describeSettings(settings: LoadSettings): string {
   const curve = settings.curve === undefined ? "" : `, at the peak of ${curveName(settings.curve)}`;
   const rampUp = rampUpSeconds === 0 ? "" : ` after a ramp-up of ${rampUpSeconds} s`;
   const workload = YCSB.some((mix) => mix.name === name) ? `YCSB ${name}, ${about}` : about;
-  return `${workload}; ${arrivals}${curve}${curve && rampUp && ","}${rampUp}; ${
-    plural(keys, "key")
-  }, ${pattern}; ` +
-    `values of ${plural(valueBytes, "byte")}`;
+  const comma = curve !== "" && rampUp !== "" ? "," : "";
+  return [
+    workload,
+    `${arrivals}${curve}${comma}${rampUp}`,
+    `${plural(keys, "key")}, ${pattern}`,
+    `values of ${plural(valueBytes, "byte")}`,
+  ].join("; ");
 }
 
 /**

@@ -65,15 +65,16 @@ export async function findTarget(
   const silent = found.flatMap((each) => "silent" in each ? [each.silent] : []);
   if (nodes.length > 0 && others.length > 0) {
     throw new RangeError(
-      `all URLs must lead to the same store: ${nodes[0]} is a Dynamo Simulator's, ${
-        others[0]
-      } is not`,
+      "all URLs must lead to the same store: " +
+        `${nodes[0]} is a Dynamo Simulator's, ${others[0]} is not`,
     );
   }
   if (nodes.length > 0) {
     // URLs that did not answer stay in the list, because a node that is down now may be back later.
     const all = found.map((each) => "store" in each ? each.store : (each as Silent).url);
-    if (multiplex) { for (const node of nodes) await requireBatches(node, fetch, options); }
+    if (multiplex) {
+      for (const node of nodes) await requireBatches(node, fetch, options);
+    }
     return {
       about: `Dynamo Simulator at ${all.join(", ")}${multiplex ? ", in batches" : ""}`,
       cluster: await askCluster(nodes[0] as string, withoutRedirects(fetch), options),
@@ -129,9 +130,8 @@ function hidingToken(fetchFrom: Fetch, token: string): Fetch {
     const response = await fetchFrom(url, init);
     const { status } = response;
     if (status <= 300) return response;
-    const headers = [...response.headers].map((
-      [name, text],
-    ): [string, string] => [name, hidden(text)]);
+    const headers = [...response.headers]
+      .map(([name, text]): [string, string] => [name, hidden(text)]);
     return new Response(hidden(await response.text()) || null, { status, headers });
   };
 }

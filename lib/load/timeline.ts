@@ -116,10 +116,11 @@ export class Timeline {
       seconds: Number((lengthMs / SECOND_MS).toFixed(3)),
       operations: this.operations.map((operation) => {
         const latency = latencies.get(operation);
-        const ms = (percent: number) =>
-          latency === undefined ? null : toMicroseconds(
-            higherOf(latency.ok.percentileMs(percent), latency.all.percentileMs(percent)),
-          );
+        const ms = (percent: number) => {
+          if (latency === undefined) return null;
+          const { ok, all } = latency;
+          return toThousandths(higherOf(ok.percentileMs(percent), all.percentileMs(percent)));
+        };
         return { operation, ok: latency?.ok.count ?? 0, p50Ms: ms(50), p99Ms: ms(99) };
       }),
       errors: [...errors].map(([code, count]) => ({ code, count })),
@@ -127,6 +128,6 @@ export class Timeline {
   }
 }
 
-function toMicroseconds(ms: number | null): number | null {
+function toThousandths(ms: number | null): number | null {
   return ms === null ? null : Number(ms.toFixed(3));
 }

@@ -69,9 +69,8 @@ export async function askNode(
     const mayRetry = request.method === "GET" || answer.definite;
     if (!mayRetry || i === candidates.length - 1) throw unreachable(node, request, answer);
   }
-  const states = live.summary().nodes.map((node) => `${node.id} ${stateWord(node.state)}`).join(
-    ", ",
-  );
+  const { nodes } = live.summary();
+  const states = nodes.map((node) => `${node.id} ${stateWord(node.state)}`).join(", ");
   throw new ProblemError("node-unreachable", `No node is running: ${states}`, {
     definite: true,
   });

@@ -132,9 +132,8 @@ export const FaultBody = z.discriminatedUnion("kind", [
     const why = whyNoOrder(kind);
     if (why !== null) return `Cannot inject ${kind}: ${why}`;
     const hint = typeof kind === "string" ? suggestion(kind, NAMES) : "";
-    return `kind must be one of ${NAMES.join(", ")}: it is ${formatValue(kind)}${
-      hint && `.${hint}`
-    }`;
+    const message = `kind must be one of ${NAMES.join(", ")}: it is ${formatValue(kind)}`;
+    return hint === "" ? message : `${message}.${hint}`;
   },
 }).openapi("FaultOrder");
 

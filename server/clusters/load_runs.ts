@@ -39,12 +39,8 @@ export class LoadRuns {
     const found = this.#runs.find((candidate) => candidate.run === run);
     if (found !== undefined) return found;
     const known = this.#runs.map((candidate) => candidate.run).join(", ");
-    throw new ProblemError(
-      "not-found",
-      `There is no load ${run} on '${this.live.id}': ${
-        known === "" ? "there are no loads" : `the known loads are ${known}`
-      }`,
-    );
+    const others = known === "" ? "there are no loads" : `the known loads are ${known}`;
+    throw new ProblemError("not-found", `There is no load ${run} on '${this.live.id}': ${others}`);
   }
 
   /**

@@ -53,12 +53,8 @@ export class ClusterRegistry {
     const found = this.#clusters.get(id);
     if (found !== undefined) return found;
     const ids = [...this.#clusters.keys()];
-    throw new ProblemError(
-      "not-found",
-      `There is no cluster '${id}': ${
-        ids.length === 0 ? "none is running" : `the clusters are ${ids.join(", ")}`
-      }`,
-    );
+    const others = ids.length === 0 ? "none is running" : `the clusters are ${ids.join(", ")}`;
+    throw new ProblemError("not-found", `There is no cluster '${id}': ${others}`);
   }
 
   /** Waits until no cluster is starting, at most for the given time. */

@@ -112,9 +112,9 @@ Deno.test("now you: the right answers to questions about the run are true", asyn
       const { run, frame } = merkle(100);
       // The last row has the leaf's keys, which are drawn without hashes.
       const levels = treesOf(run, frame, frame.path).rows.slice(0, -1);
-      return `${
-        levels.flatMap(({ branches }) => branches.filter(({ isEqual }) => !isEqual)).length
-      }`;
+      const differing = levels.flatMap(({ branches }) => branches)
+        .filter(({ isEqual }) => !isEqual);
+      return `${differing.length}`;
     },
   };
   const names = (text = "") => text.match(/\bn?\d\b/g);

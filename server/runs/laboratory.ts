@@ -95,9 +95,8 @@ export class Laboratory {
       title,
       experiments: experiments.filter((each) => !LEADING.includes(each)),
     }));
-    return [{ title: "Start with a question", experiments: LEADING }, ...others].map((
-      { title, experiments },
-    ) => ({
+    const chapters = [{ title: "Start with a question", experiments: LEADING }, ...others];
+    return chapters.map(({ title, experiments }) => ({
       title,
       experiments: experiments.map(({ name, question, plots: [plot] }) => {
         const { engines = [], estimateMs = {} } = views.get(name) ?? {};
