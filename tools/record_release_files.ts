@@ -76,9 +76,8 @@ async function recordShards(checkout: Checkout, target: string): Promise<void> {
 async function recordExperiments(checkout: Checkout, target: string): Promise<void> {
   const out = join(checkout.scratch, "all");
   await checkout.run("cli/experiment.ts", ["run", "--all", "--out", out]);
-  const runs = [...Deno.readDirSync(out)].filter(({ isDirectory }) => isDirectory).map((
-    { name },
-  ) => ({
+  const folders = [...Deno.readDirSync(out)].filter(({ isDirectory }) => isDirectory);
+  const runs = folders.map(({ name }) => ({
     points: Deno.readTextFileSync(join(out, name, "points.jsonl")),
     result: JSON.parse(Deno.readTextFileSync(join(out, name, "result.json"))),
   }));

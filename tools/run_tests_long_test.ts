@@ -68,7 +68,8 @@ const HANGS = `Deno.test("hangs", () => {
 Deno.test("a run that is ended, also by a closed terminal, leaves no temporary folder", () =>
   withDirectory(async (directory) => {
     const cwd = await projectWith(directory, { "lib/hang_release_test.ts": HANGS });
-    const [begun, TMPDIR] = [join(cwd, "begun"), join(directory, "tmp")];
+    const begun = join(cwd, "begun");
+    const TMPDIR = join(directory, "tmp");
     await Deno.mkdir(TMPDIR);
     for (const given of [[], ["lib/hang_release_test.ts"]]) {
       for (const signal of ["SIGTERM", "SIGHUP"] as const) {

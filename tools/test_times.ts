@@ -26,11 +26,12 @@ export function slowestLines(times: readonly BatchTime[], wallMs: number): strin
   const cpuMs = times.every(({ cpuMs }) => cpuMs !== null)
     ? times.reduce((sum, { cpuMs }) => sum + (cpuMs ?? 0), 0)
     : null;
+  const rowOf = (time: BatchTime): string[] => {
+    return [formatSeconds(time.wallMs), formatCpu(time.cpuMs), nameOf(time.batch)];
+  };
   return tableLines([
     ["wall", "CPU", "the slowest batches"],
-    ...slowest.map((
-      each,
-    ) => [formatSeconds(each.wallMs), formatCpu(each.cpuMs), nameOf(each.batch)]),
+    ...slowest.map(rowOf),
     [formatSeconds(wallMs), formatCpu(cpuMs), "all batches, side by side"],
   ], (column) => column < 2);
 }

@@ -51,10 +51,10 @@ function describeObservation(observation: Observation): string {
       return `${observation.peer} does not answer for ${observation.key}`;
     case "call-failed":
       return `call to ${observation.to} failed (${observation.method}): ${observation.reason}`;
-    case "node-down":
-      return `${observation.peer} is believed down: ${
-        describeDownCause(observation.cause, observation.phi)
-      }`;
+    case "node-down": {
+      const cause = describeDownCause(observation.cause, observation.phi);
+      return `${observation.peer} is believed down: ${cause}`;
+    }
     case "node-up":
       return `${observation.peer} is up again`;
     case "hint-stored":
@@ -63,14 +63,15 @@ function describeObservation(observation: Observation): string {
       return `hint for ${observation.for} delivered to ${observation.to}: ${observation.key}`;
     case "member":
       return `status of ${observation.member}: ${observation.memberStatus}`;
-    case "range-taken":
-      return `range taken over from ${observation.from ?? "nobody"}, ${
-        plural(observation.keys, "key")
-      } copied`;
-    case "range-moved":
-      return `range register advanced: from ${observation.from ?? "nobody"} to ${
-        observation.to ?? "nobody"
-      }`;
+    case "range-taken": {
+      const keys = plural(observation.keys, "key");
+      return `range taken over from ${observation.from ?? "nobody"}, ${keys} copied`;
+    }
+    case "range-moved": {
+      const from = observation.from ?? "nobody";
+      const to = observation.to ?? "nobody";
+      return `range register advanced: from ${from} to ${to}`;
+    }
     case "reaped":
       return `tombstone reaped: ${observation.key}`;
     case "recovering":
@@ -88,9 +89,8 @@ function describeObservation(observation: Observation): string {
         `${plural(observation.keysRepaired, "key")} repaired`;
     default: {
       const { type: _type, ...rest } = observation;
-      return `${type} ${
-        Object.entries(rest).map(([name, value]) => `${name} ${value}`).join(", ")
-      }`;
+      const fields = Object.entries(rest).map(([name, value]) => `${name} ${value}`);
+      return `${type} ${fields.join(", ")}`;
     }
   }
 }

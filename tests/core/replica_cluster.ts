@@ -56,6 +56,12 @@ type Access = Effect & { readonly kind: typeof ACCESSES[number] };
 const isAccess = (effect: Effect): effect is Access =>
   (ACCESSES as readonly string[]).includes(effect.kind);
 
+/** Returns the key that a disk access reads or writes, or null if it concerns no single key. */
+function keyOf(access: Access): string | null {
+  if (access.kind === "store") return access.record.key;
+  return "key" in access ? access.key : null;
+}
+
 /** A replica with a disk. */
 class DiskHarness extends ReplicaHarness {
   readonly disk = new Disk();
@@ -77,7 +83,7 @@ class DiskHarness extends ReplicaHarness {
 
   private carryOut(effect: Access): void {
     const { disk, damaged } = this;
-    const key = effect.kind === "store" ? effect.record.key : "key" in effect ? effect.key : null;
+    const key = keyOf(effect);
     if (key !== null && damaged.has(key)) {
       const unreadable = effect.kind === "load";
       this.step({ kind: "storage-failed", id: effect.id, reason: "damaged", unreadable });

@@ -72,7 +72,8 @@ Deno.test("lesson player: a solved task stands still where its praise is true", 
     await settled();
     player.enter("task");
     for (const { act, key, node, item, forMs } of lesson.task.solution) {
-      const [nodes, atMs] = [machine.main.value.processes.slice(1), (machine.at.value + 1) / 1_000];
+      const nodes = machine.main.value.processes.slice(1);
+      const atMs = (machine.at.value + 1) / 1_000;
       if (key === undefined) machine.addFault(nodeFault(act, node, nodes, atMs, forMs));
       else machine.addRequest(act, key, node, item);
       await settled();
@@ -126,7 +127,8 @@ Deno.test("lesson player: no lesson opens on an empty picture, or on its outcome
   for (const lesson of [...LESSONS, ...EXERCISES, ...own]) {
     const { id, picture } = lesson;
     const { machine, stops } = await openedAt(lesson);
-    const [{ marks, operations }, frame] = [machine.main.value, machine.frames.main.value];
+    const { marks, operations } = machine.main.value;
+    const frame = machine.frames.main.value;
     assert.ok(frame.at > 0 && frame.at < stops.value.at(-1).atUs, `${id} opens at ${frame.at}`);
     if (lesson.opensAtMs === null) {
       assert.ok(marks.every(({ at, kind }) => kind === "fault" || at > frame.at), id);

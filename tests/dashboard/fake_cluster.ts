@@ -126,13 +126,8 @@ export class FakeCluster implements LaunchedCluster {
     const goes = request.kind === "add" ? null : request.node;
     const comes = request.kind === "remove" ? null : `n${this.nodes.length + 1}`;
     const isUp = this.nodes.find(({ id }) => id === goes)?.state === "running";
-    const act = request.kind === "add"
-      ? "join"
-      : request.kind === "replace"
-      ? "replace"
-      : isUp
-      ? "leave"
-      : "remove";
+    const acts = { add: "join", replace: "replace", remove: isUp ? "leave" : "remove" } as const;
+    const act = acts[request.kind];
     const plan: ChangePlan = {
       planId: `plan-${this.changes.length}`,
       act,

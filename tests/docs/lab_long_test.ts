@@ -11,7 +11,9 @@ async function counts(knobs: string, acts = ""): Promise<Record<string, number>>
 }
 
 Deno.test("docs: the lab's four questions on the stage have the published answers", async () => {
-  const [one, two, three] = [await counts("r=1&w=1"), await counts(""), await counts("r=3&w=3")];
+  const one = await counts("r=1&w=1");
+  const two = await counts("");
+  const three = await counts("r=3&w=3");
   assert.deepEqual([one.Stale > 0, two.Stale, three.Stale], [true, 0, 0]);
   assert.ok(one.p99 < two.p99 && two.p99 < three.p99);
 

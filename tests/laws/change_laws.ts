@@ -60,14 +60,19 @@ export const doubling: Law = {
     const slower = await ask(atHalfSpeed(answer.question, answer.scenario), answer.seed);
     return kindsOf(answer).flatMap((kind) =>
       [...LATENCIES, "throughput", "served", "stale", "messages"].map((name) => {
-        const factor = LATENCIES.includes(name) ? 2 : name === "throughput" ? 0.5 : 1;
-        const expected = factor * figure(answer, kind, name);
+        const expected = factorAtHalfSpeed(name) * figure(answer, kind, name);
         const slack = PRECISION * expected + ROUNDED_MS;
         return near(`${kind} ${name}`, figure(slower, kind, name), expected, slack);
       })
     );
   },
 };
+
+/** Returns the factor by which a figure must change when all times are doubled. */
+function factorAtHalfSpeed(name: string): number {
+  if (LATENCIES.includes(name)) return 2;
+  return name === "throughput" ? 0.5 : 1;
+}
 
 function atHalfSpeed(question: Question, scenario: Scenario): Question {
   const { config, network: { latency, clients, zones }, disk } = scenario;

@@ -14,7 +14,8 @@ import { TEST_SEED } from "../support/seed.ts";
 import { scenarioOf } from "./answer.ts";
 import { drawQuestion } from "./drawn_question.ts";
 
-const [TRIALS, RUNS] = [40, 3];
+const TRIALS = 40;
+const RUNS = 3;
 /**
  * The number of trials whose interval may miss. Correct 95% intervals exceed it only once in 8,000
  * tests.
@@ -26,7 +27,8 @@ const CONTEXT = { engine: "simulated", signal: new AbortController().signal, onP
 
 /** Runs the trials. Returns the row of each trial, and the row of all their runs pooled. */
 async function trialsOf(question) {
-  const [whole, rows] = [newPools().all, []];
+  const whole = newPools().all;
+  const rows = [];
   for (let trial = 0; trial < TRIALS; trial++) {
     const pool = newPools().all;
     for (let i = 0; i < RUNS; i++) {

@@ -13,7 +13,8 @@ const NOBODY = "02:00:00:00:00:01";
 /** Runs a program to its end and returns its output. Throws unless it succeeds. */
 export async function run(program: string, ...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await new Deno.Command(program, { args }).output();
-  const [out, errors] = [new TextDecoder().decode(stdout), new TextDecoder().decode(stderr)];
+  const out = new TextDecoder().decode(stdout);
+  const errors = new TextDecoder().decode(stderr);
   assert.ok(code === 0, `${program} ${args.join(" ")} ended with ${code}: ${errors}${out}`);
   return out;
 }

@@ -14,7 +14,8 @@ import { PROJECT } from "../support/sources.ts";
 import { makeBridge, run } from "./hosts.ts";
 
 const [PROGRAM] = Deno.args as [string];
-const [SILENT, ANSWERING] = ["127.0.0.53", "127.0.0.54"];
+const SILENT = "127.0.0.53";
+const ANSWERING = "127.0.0.54";
 /** How long the resolver waits for a name server. Its default of 5 s would make the test long. */
 const LOOKUP_MS = 2_000;
 const zone = new Set(["n1", "n2"]);

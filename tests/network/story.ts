@@ -14,7 +14,8 @@ import { hasLogged, HostedCluster, logged, makeCertificates } from "./hosted_clu
 import { makeBridge, PORT } from "./hosts.ts";
 
 const [RELEASED, CURRENT] = Deno.args as [string, string];
-const [OLD_SECRET, NEW_SECRET] = ["the-old-secret", "the-new-secret"];
+const OLD_SECRET = "the-old-secret";
+const NEW_SECRET = "the-new-secret";
 const CONTEXT = "x-dynamo-context";
 const CLIENTS = 3;
 const KEYS = 64;
@@ -183,9 +184,8 @@ async function exportOf(cluster: HostedCluster, file: string) {
 async function copyAndCompare(): Promise<void> {
   const original = await exportOf(five, "five.jsonl");
   for (const key of ledger.written) {
-    const elements = [...original.get(key) ?? []].flatMap((
-      { value },
-    ) => [...setOfText(atob(value ?? ""))]);
+    const siblings = [...original.get(key) ?? []];
+    const elements = siblings.flatMap(({ value }) => [...setOfText(atob(value ?? ""))]);
     const nothing = { lost: [], surfaced: [], strangers: [] };
     assert.deepEqual(ledger.compare(key, new Set(elements)), nothing);
   }

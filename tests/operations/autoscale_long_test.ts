@@ -18,7 +18,8 @@ const PROGRAM = fileURLToPath(new URL("../../cli/cluster.ts", import.meta.url));
  */
 const POLICY = "--autoscale 4..8 --capacity 8 --target 0.5 --load-window-ms 2s --down-window-ms 2s";
 const READERS = 8;
-const [BUSY, QUIET] = [40, 4];
+const BUSY = 40;
+const QUIET = 4;
 
 async function start(args: readonly string[]) {
   const child = new Deno.Command(Deno.execPath(), {

@@ -133,9 +133,8 @@ export class ScrapedCluster {
    * starting.
    */
   async query(query: string): Promise<Record<string, string>[] | null> {
-    const url = `http://${this.address("prometheus")}/api/v1/query?${new URLSearchParams({
-      query,
-    })}`;
+    const parameters = new URLSearchParams({ query });
+    const url = `http://${this.address("prometheus")}/api/v1/query?${parameters}`;
     const response = await this.send(url, {}).catch(() => null);
     if (response === null || response.status === 503) return null;
     const { data, error } = await response.json();

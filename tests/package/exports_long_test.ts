@@ -269,7 +269,8 @@ async function loadsWithRequire(project: string): Promise<void> {
       if (!vm.runInContext(\`"\${name}" in globalThis\`, realm)) realm[name] = globalThis[name];
     }
     function inRealm(name) {
-      const [file, module] = [require.resolve(name), {}];
+      const file = require.resolve(name);
+      const module = {};
       const names = ["module", "require", "__filename"];
       vm.compileFunction(readFileSync(file, "utf8"), names, { parsingContext: realm })(module, require, file);
       return module.exports;

@@ -6,7 +6,8 @@ import { PROJECT } from "../support/sources.ts";
 
 Deno.test("a plain `deno test` takes the core's tests, finds no type error, and adds nothing to the lock", () =>
   withDirectory(async (directory) => {
-    const [own, copy] = [join(PROJECT, "deno.lock"), join(directory, "deno.lock")];
+    const own = join(PROJECT, "deno.lock");
+    const copy = join(directory, "deno.lock");
     await Deno.copyFile(own, copy);
     // The README's command already runs these tests, so `Deno.test` is stubbed and each file is
     // only loaded.

@@ -223,7 +223,8 @@ export class AdvisedCluster {
     for (const key of this.written.keys()) {
       const answer = await this.call(id, `/kv/${key}`);
       const text = await answer.text();
-      found.set(key, answer.status === 404 ? null : answer.ok ? text : `${answer.status} ${text}`);
+      const valueOrError = answer.ok ? text : `${answer.status} ${text}`;
+      found.set(key, answer.status === 404 ? null : valueOrError);
     }
     deepEqual(found, this.written);
   }

@@ -90,7 +90,8 @@ Deno.test("backup: a cluster moves to another N, size and partitioning", async (
       { nodes: 3, config: QUIET },
       (from) =>
         withCluster({ nodes: 2, config: { ...QUIET, ...target } }, async (to) => {
-          const [source, destination] = [from.node("n1").url, to.node("n1").url];
+          const source = from.node("n1").url;
+          const destination = to.node("n1").url;
           const file = join(directory, "backup.jsonl");
           const bytes = Uint8Array.from({ length: 300_000 }, (_, i) => i);
           await put(source, "cart", "milk", { contentType: "text/plain" });

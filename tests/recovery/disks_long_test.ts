@@ -134,7 +134,8 @@ Deno.test("an older copy of a disk does not count for reads until it has recover
   await withDirectory(async (elsewhere) => {
     await withCluster({ nodes: 3, config: CONFIG }, async (cluster) => {
       const view = new ClusterView(cluster);
-      const [early, late] = [named(20, "early"), named(40, "late")];
+      const early = named(20, "early");
+      const late = named(40, "late");
       const keys = [...early, ...late];
       const { data } = cluster.node("n1");
       const backup = join(elsewhere, "backup");

@@ -60,7 +60,8 @@ Deno.test("merged disks: a restore says what it merged", (t) =>
     await it.stop(...ALL);
     ok(await lastRan(it.kv("n1")) >= beforeStop, "a stop is recorded");
     const times = await Promise.all(ALL.map((id) => lastRan(it.kv(id), 3 * DAY_MS)));
-    const [monday, written] = [snapshots(it), new Map(it.written)];
+    const monday = snapshots(it);
+    const written = new Map(it.written);
     const disks = ALL.map((id, i) => ({ id, lastRanAt: times[i], empty: false }));
     await it.startAll();
     await it.untilReady();

@@ -17,7 +17,9 @@ Deno.test("an id that is admitted again before its removal has ended copies its 
   const cluster = await HandStartedCluster.start({ nodes: 3, config, onOutput: () => {} });
   try {
     const { run, json } = operatorOf(cluster);
-    const [n1, n2, n3] = [cluster.member("n1"), cluster.member("n2"), cluster.member("n3")];
+    const n1 = cluster.member("n1");
+    const n2 = cluster.member("n2");
+    const n3 = cluster.member("n3");
     const keys = Array.from({ length: 100 }, (_, i) => `key-${i}`);
     await n2.end("SIGKILL");
     for (const key of keys) {
@@ -102,7 +104,8 @@ Deno.test("an outdated disk whose fellow owners are down says what it waits for"
   const onOutput = (id: string, line: string) => void (log += `${id} | ${line}\n`);
   await withCluster({ nodes: 3, config, onOutput }, (cluster) =>
     withDirectory(async (backup) => {
-      const [{ url }, { data }] = [cluster.node("n1"), cluster.node("n2")];
+      const { url } = cluster.node("n1");
+      const { data } = cluster.node("n2");
       const keys = Array.from({ length: 20 }, (_, i) => `key-${i}`);
       for (const key of keys) equal((await put(url, key, "v")).status, 200);
       await cluster.kill("n2");

@@ -189,7 +189,8 @@ Deno.test("restore: a cluster of which a part is gone", (t) =>
     }, async (cluster) => {
       const { url } = cluster.node("n1");
       const { run, json } = operatorOf(cluster);
-      const [whole, rest] = [join(directory, "whole.jsonl"), join(directory, "rest.jsonl")];
+      const whole = join(directory, "whole.jsonl");
+      const rest = join(directory, "rest.jsonl");
       const owned: Record<string, string[]> = { n1: [], n2: [] };
       for (let i = 0; i < 20; i++) {
         // The put goes to the owner, because any other node might stand in for it and acknowledge a

@@ -107,7 +107,8 @@ Deno.test("migration: a newer format is refused, and its files stay the same byt
     const names = () => [...Deno.readDirSync(directory)].map(({ name }) => name).toSorted();
     await Deno.writeTextFile(`${location}.lock`, "");
     const assertRefused = async () => {
-      const [files, before] = [await copyOf(location), names()];
+      const files = await copyOf(location);
+      const before = names();
       await assert.rejects(openStorage({ location }), /a newer version.*current value is 6/);
       const after = await copyOf(location);
       for (const suffix of ["", "-wal"]) assert.deepEqual(after.get(suffix), files.get(suffix));

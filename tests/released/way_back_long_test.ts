@@ -17,7 +17,8 @@ const KEYS = Array.from({ length: 20 }, (_, i) => `k${i}`);
 for (const release of releasesFrom("650abf37")) {
   Deno.test(`the way back: ${release} goes on with stores that are in doubt or half filled, and back again`, () =>
     withRelease(release, async (project) => {
-      const [released, current] = [join(project, "cli", "node.ts"), await nodeProgram()];
+      const released = join(project, "cli", "node.ts");
+      const current = await nodeProgram();
       const config = { n: 3, partitions: 8 };
       const cluster = await HandStartedCluster
         .start({ nodes: 3, hasList: true, config, onOutput: () => {} });

@@ -167,8 +167,10 @@ for (const [name, links] of Object.entries(LINKS)) {
  * put needs a stand-in.
  */
 function putsThatNeedAStandIn(hook?: FaultHook) {
-  const [cut, rest] = [["n1", "n2"], ["n3", "n4", "n5", "n6"]];
-  const [fromMs, toMs] = [16_000, 26_000];
+  const cut = ["n1", "n2"];
+  const rest = ["n3", "n4", "n5", "n6"];
+  const fromMs = 16_000;
+  const toMs = 26_000;
   const scenario = parseScenario({
     seed: 1,
     nodes: 6,

@@ -50,7 +50,8 @@ class Drive implements StorageUnderTest {
   }
 
   copy(): Promise<() => Promise<void>> {
-    const [disk, documents] = [this.disk.clone(), new Map(this.documents)];
+    const disk = this.disk.clone();
+    const documents = new Map(this.documents);
     return Promise.resolve(() => {
       this.disk = disk.clone();
       this.documents = new Map(documents);

@@ -153,7 +153,8 @@ Deno.test("client: changes go on in a lost range, and merge with the disk that r
     for (const key of ["text", "kept-writer", "new-writer", "set"]) {
       await until(`${key} is lost`, () => isLost(key));
     }
-    const [fresh, set] = [new CounterWriter(client, "new-writer"), new SetWriter(client, "set")];
+    const fresh = new CounterWriter(client, "new-writer");
+    const set = new SetWriter(client, "set");
     for (
       const read of [
         await fresh.read(),

@@ -120,7 +120,8 @@ Deno.test("a requested exchange finds the differing keys, and only those are sen
 });
 
 Deno.test("--latency reaches the nodes, and faults need --allow-faults", async () => {
-  const [config, latency] = [{ n: 2, r: 2, w: 1, timeoutMs: 60_000 }, "W=25000;A=0;R=0;S=0"];
+  const config = { n: 2, r: 2, w: 1, timeoutMs: 60_000 };
+  const latency = "W=25000;A=0;R=0;S=0";
   await withCluster({ nodes: 2, config, latency }, async (cluster) => {
     const { url } = cluster.node("n1");
     // The delay of writes between nodes is longer than any call waits here, while reads are not

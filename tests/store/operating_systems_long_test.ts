@@ -178,7 +178,8 @@ for (
 
 Deno.test("Windows: PATH is split at semicolons, and a program ends in .exe", () =>
   withDirectory(async (root) => {
-    const [program, browser] = [join(root, "find.ts"), join(root, "chromium.exe")];
+    const program = join(root, "find.ts");
+    const browser = join(root, "chromium.exe");
     await Deno.writeTextFile(browser, "");
     await Deno.writeTextFile(
       program,

@@ -16,8 +16,10 @@ const FILES = {
   "folder/0123abcd.0": company.cert,
   "other": makeCertificate({ name: "other" }).cert,
 };
-const [ADMIN, LOAD] = ["admin status --url", "load --keys 1 --operations 1"];
-const [JOIN, STORE] = ["node --port 0 --join", "node --port 0 --kv"];
+const ADMIN = "admin status --url";
+const LOAD = "load --keys 1 --operations 1";
+const JOIN = "node --port 0 --join";
+const STORE = "node --port 0 --kv";
 const IN_FILE = { SSL_CERT_FILE: "company" };
 const IN_FOLDER = { SSL_CERT_DIR: `missing${delimiter}folder` };
 const BROKEN_STORE = { SSL_CERT_FILE: "missing", DENO_CERT: "folder/0123abcd.0" };

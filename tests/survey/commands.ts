@@ -164,7 +164,8 @@ async function addLines(names: Names, source: string, path: string, depth: numbe
 /** Adds the files that a command wrote, with their fields and columns. */
 export async function addDirectory(names: Names, command: string, dir: string): Promise<void> {
   for await (const { name } of Deno.readDir(dir)) {
-    const [source, path] = [`file ${command} ${name}`, join(dir, name)];
+    const source = `file ${command} ${name}`;
+    const path = join(dir, name);
     names.add(source);
     if (name.endsWith(".jsonl")) await addLines(names, source, path, 2);
     if (name.endsWith(".json")) names.addFields(source, JSON.parse(await Deno.readTextFile(path)));

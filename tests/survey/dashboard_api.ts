@@ -112,7 +112,8 @@ function formValues(html: string): string[] {
   return (html.match(/<input [^>]*>|<select [^]*?<\/select>/g) ?? []).flatMap((field) => {
     if (/type="(checkbox|radio)"/.test(field) && !/ checked\b/.test(field)) return [];
     const chosen = /<option[^>]* selected\b[^>]*>/.exec(field)?.[0] ?? field;
-    const [name, value] = [attribute(field, "name"), attribute(chosen, "value")];
+    const name = attribute(field, "name");
+    const value = attribute(chosen, "value");
     return name === undefined || value === undefined ? [] : [`${name}=${value}`];
   });
 }

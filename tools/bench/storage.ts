@@ -133,10 +133,11 @@ async function benchSmallValues(location: string, keys: number, seconds: number)
   await store.close();
   const openingAt = performance.now();
   store = await openStorage({ location, report: console.error });
+  const closeMs = Math.round(openingAt - closingAt);
+  const openMs = Math.round(performance.now() - openingAt);
   console.log(
-    `closed in ${Math.round(openingAt - closingAt)} ms, opened in ${
-      Math.round(performance.now() - openingAt)
-    } ms, ${store.count()} keys, ${formatBytes(store.stats().bytesOnDisk ?? 0)} on disk`,
+    `closed in ${closeMs} ms, opened in ${openMs} ms, ${store.count()} keys, ` +
+      `${formatBytes(store.stats().bytesOnDisk ?? 0)} on disk`,
   );
   await benchLoads(store, keys, seconds);
   console.log(`at the end: ${memory()}`);
