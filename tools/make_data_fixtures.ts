@@ -4,8 +4,8 @@
  *     deno run -A --config RELEASE/deno.json tools/make_data_fixtures.ts RELEASE FILE
  *
  * RELEASE is a checkout of the release, and FILE is `tests/fixtures/data_COMMIT.json.br`. The
- * program imports nothing of the current version. All nodes are ended with SIGKILL, so their stores
- * are as a crash leaves them.
+ * program imports nothing of the current version. The nodes that still run at the end are killed
+ * with SIGKILL, so their stores are as a crash leaves them.
  */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";

@@ -45,7 +45,10 @@ interface Result {
   readonly place: string;
   readonly before: string;
   readonly after: string;
-  /** The test or fuzz seed that caught the mutation; null if none did. */
+  /**
+   * The test or fuzz seed that caught the mutation, or a note that the process hung or crashed.
+   * Null if nothing caught it.
+   */
   readonly caughtBy: string | null;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Divides the free ports into *shares*, so that each parallel lane of tests has its own, even while
- * other test runs use this machine.
+ * Divides the free ports into *shares*, so that each parallel lane of tests that needs ports has
+ * its own, even while other test runs use this machine.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { shareOfFreePorts } from "../nodes/system/ports.ts";

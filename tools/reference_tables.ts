@@ -1,6 +1,6 @@
 /**
  * Writes into the manual the tables whose content the code defines. Run it after you change a
- * setting, a finding or an error code: `deno run -A tools/reference_tables.ts`.
+ * setting, a finding, an error code or a figure: `deno run -A tools/reference_tables.ts`.
  * `tests/docs/reference_test.ts` fails while a page is out of date.
  *
  * To add a table, write a module in `tools/reference` that returns its Markdown, list the module in

@@ -5,10 +5,10 @@
  * `deno task test lib/dynamo --filter merge`.
  *
  * Types are not checked. Without arguments, the files are grouped into *batches*, and several
- * *lanes* run batches in parallel. Each lane has its own ports and temporary directory. CPU-bound
- * batches run at a lower priority, so that they use the time that clusters and browsers leave. Each
- * batch's output ends with its wall and CPU time, and the whole run ends with the ten slowest
- * batches. The last line is `N passed, N failed`.
+ * *lanes* run batches in parallel. Each lane has its own temporary directory, and its own ports for
+ * the batches that need them. CPU-bound batches run at a lower priority, so that they use the time
+ * that clusters and browsers leave. Each batch's output ends with its wall and CPU time, and the
+ * whole run ends with the ten slowest batches. The last line is `N passed, N failed`.
  */
 import { existsSync } from "node:fs";
 import { constants, getPriority, setPriority } from "node:os";

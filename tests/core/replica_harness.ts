@@ -60,8 +60,8 @@ export function moveRanges(membership: Membership): void {
 }
 
 /**
- * Returns the initial change to the membership that `act` causes, before any range moves. Nodes
- * count as up for a leave, and as down for a removal.
+ * Returns the initial change to the membership that `act` causes, before any range moves. All nodes
+ * count as up for a leave, and as down for any other act.
  */
 export function changeBy(act: MembershipAct, membership: Membership): MembershipState {
   const around = { membership, n: membership.ring.n, tokensPerNode: 8, quorum: 2 };
@@ -198,7 +198,7 @@ export class ReplicaHarness {
   }
 
   /**
-   * Leaves a read pending with 32 MiB in memory, which is the level at which the replica throttles
+   * Leaves a read pending that holds a little over 32 MiB, the level at which the replica throttles
    * its background work.
    */
   fillMemory(): void {

@@ -1,6 +1,9 @@
 import type { Page } from "playwright-core";
 
-/** Returns the elements of the picture that overlap each other, or lie outside the window. */
+/**
+ * Describes the elements of the picture that overlap each other, or that stick out at the left or
+ * right edge of the window.
+ */
 export function overlapsIn(page: Page): Promise<string[]> {
   return page.evaluate(() => {
     const things = [...document.querySelectorAll(

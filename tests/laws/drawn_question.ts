@@ -66,7 +66,10 @@ interface Basis {
   readonly lastsMs: number;
 }
 
-/** Draws any cluster with any workload, but without faults, limits or background work. */
+/**
+ * Draws any cluster with any workload, but without faults, background work, or a limit on capacity
+ * or bandwidth.
+ */
 function drawBasis(dice: Dice): Basis {
   const ids = nodeIds(dice.oneOf(1, 2, 3, 3, 4, 4, 5, 5, 7));
   const n = dice.chance(0.5) ? 3 : dice.integer(1, Math.min(5, ids.length));

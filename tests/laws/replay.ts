@@ -14,7 +14,10 @@ export interface Request {
 }
 
 export interface Replay {
-  /** Every attempt of every request, in the order in which they started. */
+  /**
+   * Every attempt of every get, put and delete, in the order in which they started. The operations
+   * of the healing phase, after the load, are left out.
+   */
   readonly operations: readonly Operation[];
   readonly preload: readonly Request[];
   readonly measured: readonly Request[];

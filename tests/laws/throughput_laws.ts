@@ -44,7 +44,8 @@ export const offeredLoad: Law = {
     const { clients, curve, rate } = workload;
     const offered = rate ?? 1_000 * clients * operationsPerPause(workload) / thinkMs(workload);
     const throughput = figure(answer, "all", "throughput");
-    // In the measured time, each client may do one operation more than its mean rate predicts.
+    // In the measured time, each client may do one act more than its mean rate predicts. An act,
+    // such as an update, may consist of several operations.
     const extra = clients * operationsPerPause(workload) / figure(answer, "all", "operations");
     const edges = shareOfEdges(answer, thinkMs(workload));
     const isSteady = !curve && figure(answer, "all", "served") === 100 && edges <= EDGES_MAX;
@@ -96,8 +97,8 @@ function operationsPerPause({ acts, readBack = 0 }: MixedWorkload): number {
 }
 
 /**
- * Returns the share of the run that is ramp-up or ramp-down: each client may be out of step for one
- * cycle as the run begins or ends.
+ * Returns the largest share of any run that is ramp-up or ramp-down: each client may be out of step
+ * for one cycle as a run begins or ends.
  */
 function shareOfEdges(answer: QuestionAnswer, pauseMs: number): number {
   const shares = answer.replays().map(({ operations, measured, fromMs }) => {

@@ -124,7 +124,10 @@ export class HostedCluster {
     return (await child.status.finally(() => clearTimeout(timer))).code;
   }
 
-  /** Sends SIGHUP, and waits until the node has reloaded the files that changed. */
+  /**
+   * Sends SIGHUP, and waits until the node logs that it has read a changed secret. So the secret
+   * must be among the files that changed.
+   */
   async reload(id: string): Promise<void> {
     const { length } = logged;
     this.running.get(id)?.kill("SIGHUP");

@@ -170,8 +170,8 @@ async function foundThree(): Promise<void> {
 }
 
 /**
- * Exports the cluster, and returns the versions of each key in an order that does not depend on the
- * cluster.
+ * Exports the cluster, and returns the versions of each key as a set, so that their order does not
+ * affect a comparison.
  */
 async function exportOf(cluster: HostedCluster, file: string) {
   const { unreachable } = await cluster.admin<{ unreachable: string[] }>("export", "--out", file);

@@ -78,7 +78,8 @@ export function keepsContract(user: Installed): Promise<void> {
 
 /**
  * Checks that a test cluster ends with the program that started it. None of the programs calls
- * `stop`. They all run at once, and each continues when it gets SIGUSR2.
+ * `stop`. They all run at once. Each is then either killed, or gets SIGUSR2, at which it finishes
+ * or throws.
  */
 export async function endsWithTest(user: Installed): Promise<void> {
   const wait = `const timer = setInterval(() => {}, 1_000);

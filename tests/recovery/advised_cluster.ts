@@ -128,7 +128,9 @@ export class AdvisedCluster {
     this.shell(`deno task admin ${words} --url ${this.asked} --secret-file secret`);
   backUp = () => this.admin("export --complete --out last.jsonl");
 
-  /** Stops the nodes `ids`, and flips a bit of the key's record on their disks. */
+  /**
+   * Stops the nodes `ids`, flips a bit of the key's record on their disks, and starts them again.
+   */
   async damage(key: string, ids: string[]): Promise<void> {
     await this.stop(...ids);
     const address = objectAddress(key, positionOf(key));

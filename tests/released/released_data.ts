@@ -46,8 +46,8 @@ export async function moveToFreePorts(directory: string): Promise<void> {
 }
 
 /**
- * Runs `work` with a single store of format 1. Its early keys are in rows, and its late keys are
- * only in the journal.
+ * Runs `work` with the store of a lone node, in format 1. Its early keys are in rows, and its late
+ * keys are only in the journal.
  */
 export function withLoneStore(
   work: (location: string, written: Written) => Promise<void>,

@@ -111,8 +111,8 @@ async function missWrites(cluster: HandStartedCluster, id: string, program: stri
 }
 
 /**
- * Upgrades the nodes one by one, and then downgrades the nodes in `back` to the release. n4 joins
- * in between, running this version.
+ * Upgrades the nodes one by one, and then downgrades the nodes in `back` to the release. After the
+ * first node's upgrade, n4 joins, running this version.
  */
 async function upgrade(
   release: Release,
@@ -125,7 +125,8 @@ async function upgrade(
   const cluster = await HandStartedCluster.start({
     program: released,
     nodes: 3,
-    // With faster gossip, a node that has just started on a busy machine would count as down.
+    // The gossip interval keeps its default. With a shorter one, a node that has just started on a
+    // busy machine would count as down.
     config: { n: 3, partitions: 8 },
     onOutput: (id, line) => void output.push(`${id} | ${line}`),
   });

@@ -19,9 +19,7 @@ function formOf(value) {
   return value !== null && typeof value === "object" ? Object.keys(value).join() : value;
 }
 
-/**
- * Records the shapes of the value and of all its parts. Returns true if one of the shapes is new.
- */
+/** Records the forms of the value and of all its parts. Returns true if one of them is new. */
 function hasNewForm(places, name, value) {
   if (!places.has(name)) places.set(name, { forms: new Set(), parts: new Map() });
   const { forms, parts } = places.get(name);

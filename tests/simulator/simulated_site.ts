@@ -37,7 +37,7 @@ export class SimulatedSite {
   readonly dead = new Set<string>();
   /** The last acknowledged write of each key: true for a put, false for a delete. */
   readonly ledger = new Map<string, boolean>();
-  /** The keys whose last write a stand-in has acknowledged (hole 7 of docs/guarantees.md). */
+  /** The keys for which a stand-in has ever acknowledged a write (hole 7 of docs/guarantees.md). */
   readonly hinted = new Set<string>();
   private readonly answers = new Map();
 
@@ -157,7 +157,7 @@ export class SimulatedSite {
 
   /**
    * Returns the keys whose last acknowledged write is on a remaining disk, or was a delete that has
-   * been reaped everywhere.
+   * been reaped everywhere. For a key in `hinted`, only mounted disks count.
    */
   survivors(): string[] {
     const mounted = this.world.machines.filter(({ id }) => !this.dead.has(id)).map(({ disk }) =>

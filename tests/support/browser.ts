@@ -52,7 +52,9 @@ export function browserTest(name: string, fn: (t: Deno.TestContext) => Promise<v
   Deno.test({ name: ignore ? `${name} ${WITHOUT_BROWSER}` : name, ignore, fn });
 }
 
-/** Launches Chromium. Throws with installation instructions if there is none. */
+/**
+ * Launches Chromium. If there is none, it throws an error that says how to point the tests to one.
+ */
 export async function launchBrowser(): Promise<Browser> {
   if (executablePath === null) {
     throw new Error("Cannot find Chromium: set CHROMIUM_PATH, or add Chromium to PATH");

@@ -3,7 +3,10 @@ import { join } from "node:path";
 import type { Checkout } from "./checkout.ts";
 import type { Names } from "./names.ts";
 
-/** The programs that users run, with their subcommands. */
+/**
+ * The programs that users run, with their subcommands. `operations.ts` surveys `dynamo` and
+ * `admin`.
+ */
 const COMMANDS = [
   "main.ts",
   ..."bench choose cluster exercise experiment explore fuzz grade load node pbs simulate site soak"

@@ -6,7 +6,7 @@ import { Caller } from "./http.ts";
 import type { Names } from "./names.ts";
 
 const CLUSTER = "/api/clusters/c";
-/** The pages that link to all others. */
+/** The index pages. The survey lists the pages that they link to. */
 const INDEXES = ["/", "/clusters/c", "/learn", "/learn/bugs", "/experiments"];
 
 interface Cluster {

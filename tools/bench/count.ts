@@ -8,14 +8,16 @@
  * The tool needs Linux, valgrind, `deno task fetch`, and a core for each checkout. It takes about a
  * quarter of an hour. Batches are not counted in a checkout without `POST /kv`.
  *
- * - A count is the difference between a long and a short run, so it excludes start-up. It also
- *   excludes the kernel, and time spent waiting for memory.
+ * - A count excludes start-up. For a simulation it is the difference between a long and a short
+ *   run, and requests are counted after a warm-up. A count also excludes the kernel, and time spent
+ *   waiting for memory.
  * - Requests have values of 100 bytes, and are counted on all three nodes, from HTTP to the store.
  *   They are sent in waves. One node runs at a time, and its clock moves only between waves, so
  *   every run forms the same batches (`count/requests.ts`).
- * - Full garbage collections, anti-entropy and the scrub are off, because they are rare and long.
- * - V8's top-tier compiler, TurboFan, is off too, because its own work would be most of the count.
- *   So real nodes run better optimised code than the counted ones.
+ * - The counted nodes run no full garbage collections, anti-entropy or scrub, because these are
+ *   rare and long.
+ * - They also run without V8's top-tier compiler, TurboFan, because its own work would be most of
+ *   the count. So real nodes run better optimised code than the counted ones.
  */
 import { parseArgs } from "node:util";
 import { formatCount } from "../../lib/text/format.ts";

@@ -7,9 +7,10 @@
  *         [--multiplex this|both]
  *
  * For `simulate` and `fuzz`, which need 0.3.0 or later, the figure is the duration of the whole
- * command. For requests it is the CPU time of three nodes under the load of `bench`, after a
- * warm-up. `--keys` is the number of keys that are read and overwritten. With too few, clients
- * write the same key concurrently, and the run fails on siblings.
+ * command, divided by its events or seeds. For requests it is the CPU time of three nodes per
+ * operation, under the load of `bench` and after a warm-up. `--keys` is the number of keys that are
+ * read and overwritten. With too few, clients write the same key concurrently, and the run fails on
+ * siblings.
  *
  * Requests are also compared by their rate, and by the peak memory of the largest node. After the
  * warm-up both clusters have the same keys; at the end the faster one has more. `--multiplex` says

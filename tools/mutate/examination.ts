@@ -34,9 +34,9 @@ export class Examination {
   ) {}
 
   /**
-   * Returns the test or seed that catches the mutation, or null if none does. `isCached` is true if
-   * the mutated module may have cached earlier results. An uncaught mutation is then tried again in
-   * a fresh process.
+   * Returns the test or seed that catches the mutation, or null if none does. A process that hangs
+   * or crashes counts as a catch too, and gives `HANGS`. `isCached` is true if the mutated module
+   * may have cached earlier results. An uncaught mutation is then tried again in a fresh process.
    */
   async caughtBy(mistake: number, isCached: boolean): Promise<string | null> {
     while (true) {
@@ -82,7 +82,7 @@ export class Examination {
 
   /**
    * Tries the mutation in a fresh process in which it is active from the start. Returns the test or
-   * seed that catches it, or null.
+   * seed that catches it, `HANGS` if the process hangs or crashes, or else null.
    */
   private async caughtAlone(mistake: number, fuzzSeeds: number): Promise<string | null> {
     const options = { ...this.options, always: mistake, fuzzSeeds };

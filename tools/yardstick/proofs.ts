@@ -21,7 +21,9 @@ interface Proof {
    */
   readonly nodes?: number;
   readonly config?: Partial<ClusterConfig>;
-  /** The clients' operations. All faults end after the last step. */
+  /**
+   * The clients' operations. When the last one has ended, the faults that are still active end too.
+   */
   readonly steps: readonly Step[];
   readonly faults: readonly Fault[];
 }

@@ -6,8 +6,8 @@ import type { Mistake } from "./proofs.ts";
 import type { Simulate } from "./planting.ts";
 
 /**
- * A run may take this many times the budget in wall-clock time, to allow for a busy machine. A run
- * that takes longer counts as hanging.
+ * A run may take this many times the budget in wall-clock time, plus `RUN_MS_MIN`, to allow for a
+ * busy machine. A run that takes longer counts as hanging.
  */
 const SLOWDOWN_MAX = 4;
 const RUN_MS_MIN = 30_000;

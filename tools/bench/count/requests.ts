@@ -58,7 +58,7 @@ const PASSES = 3;
 
 /**
  * Returns the instructions per operation, summed over all nodes, keyed by a name such as "put, 64
- * at a time".
+ * at a time". The map is empty if `isBatched` is true and the checkout has no batch requests.
  */
 export async function countRequests(
   checkout: string,
