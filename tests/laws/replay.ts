@@ -16,7 +16,7 @@ export interface Request {
 export interface Replay {
   /**
    * Every attempt of every get, put and delete, in the order in which they started. The operations
-   * of the healing phase, after the load, are left out.
+   * that the run itself sends after the load are left out.
    */
   readonly operations: readonly Operation[];
   readonly preload: readonly Request[];
