@@ -2,6 +2,7 @@
  * The clients' history as JSON lines, for checkers that others wrote. The names of the fields are
  * Jepsen's, whose histories many tools read. docs/history.md describes the format.
  */
+import { textIn } from "../../text/bytes.ts";
 import type { History, HistoryListener, Operation } from "./history.ts";
 
 type OperationKind = "read" | "write" | "delete";
@@ -154,9 +155,14 @@ export class HistoryExport implements HistoryListener {
 }
 
 /**
- * Decodes a value from base64, to one character for each byte. Generated values are ASCII, and so
- * read as text. A script's value is not decoded as UTF-8.
+ * Decodes a value from base64 to text. A value that is not valid UTF-8 gets one character for each
+ * byte. No two puts get the same text, because each value begins with the id of its put.
  */
-const textOf = atob;
+function textOf(base64: string): string {
+  const characters = atob(base64);
+  const isAscii = !/[\x80-\xff]/.test(characters);
+  if (isAscii) return characters;
+  return textIn(Uint8Array.from(characters, (each) => each.charCodeAt(0))) ?? characters;
+}
 
 const NAMES = { get: "read", put: "write", delete: "delete" } as const;

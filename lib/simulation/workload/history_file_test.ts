@@ -67,3 +67,21 @@ Deno.test("history file: a client with two operations open is two processes", ()
     [0, 3_000],
   ]);
 });
+
+Deno.test("history file: a script's value is UTF-8 text, or else one character for each byte", () => {
+  const get = (atUs, key) => ({ atUs, client: 0, act: "get", key, node: "n1" });
+  const put = (atUs, key, value) => ({ ...get(atUs, key), act: "put", ...value });
+  const operations = [
+    put(1_000, "text", { value: "Käse 🧀" }),
+    put(2_000, "bytes", { valueBase64: "/w==" }),
+    get(100_000, "text"),
+    get(101_000, "bytes"),
+  ];
+  const run = Run.start(parseScenario({ workload: { kind: "script", operations } }));
+  const lines: HistoryEntry[] = [];
+  run.driver.history.listener = new HistoryExport((entry) => void lines.push(entry));
+  while (!run.advance(100_000));
+  const read = (key) =>
+    lines.find((line) => line.type === "ok" && line.f === "read" && line.key === key).value;
+  assert.deepEqual(["text", "bytes"].map(read), [["w1 Käse 🧀"], ["w2 ÿ"]]);
+});
