@@ -5,6 +5,9 @@
 import type { RingState } from "../../dynamo/ring/ring_state.ts";
 import { lastIndexWhere } from "../../dynamo/util/search.ts";
 import { sameDot, type Version } from "../../dynamo/versions/versions.ts";
+import type { Fault } from "../../faults/faults.ts";
+import { usOf } from "../../faults/link_rules.ts";
+import type { Scenario } from "../scenario/scenario.ts";
 import { isWrite } from "../workload/history.ts";
 import { CLOCK_START_US } from "../world/machine.ts";
 import { type Comparison, comparisonsOf } from "./comparisons.ts";
@@ -95,8 +98,14 @@ function changesOf(timeline: Timeline): RingChange[] {
   const changes: RingChange[] = [];
   for (const { at, node, member, memberStatus } of timeline.recorder.observations("member")) {
     const isJoin = memberStatus === "member";
-    let change = changes.find((each) => each.member === member && each.isJoin === isJoin);
-    if (change === undefined) {
+    const earlier = changes.filter((each) => each.member === member);
+    const alike = earlier.filter((each) => each.isJoin === isJoin);
+    // A node that has left can join again. But the news may also be that of its first join, which a
+    // node hears late. So a join or a departure is new only if the scenario has ordered another.
+    const isRepeated = earlier.at(-1)?.isJoin !== isJoin &&
+      ordersOf(timeline.scenario, member, isJoin, at) > alike.length;
+    let change = alike.at(-1);
+    if (change === undefined || isRepeated) {
       const { segments: _, ...planned } = timeline.ringOf(node, at).state;
       change = { at, member, isJoin, planned, heard: [] };
       changes.push(change);
@@ -107,6 +116,16 @@ function changesOf(timeline: Timeline): RingChange[] {
     }
   }
   return changes;
+}
+
+/** Returns how often the scenario has ordered the member's join, or its departure, by `at`. */
+function ordersOf({ faults }: Scenario, member: string, isJoin: boolean, at: number): number {
+  const isOrder = (fault: Fault): boolean => {
+    if (fault.kind === "replace") return member === (isJoin ? fault.by : fault.node);
+    if (fault.kind === "join" || fault.kind === "return") return isJoin && fault.node === member;
+    return (fault.kind === "leave" || fault.kind === "remove") && !isJoin && fault.node === member;
+  };
+  return faults.filter((fault) => isOrder(fault) && usOf(fault.atMs) <= at).length;
 }
 
 /**
