@@ -7,7 +7,7 @@ import { type Legs, legsFrom, parseLegs } from "../random/latency.ts";
 
 /**
  * Returns the legs with every latency multiplied by `factor`, including the extra delay to remote
- * replicas. The result has no `far` part.
+ * replicas. The legs must have no `far` part, which the experiments' parameters refuse.
  */
 export function scaledLegs(legs: Legs, factor: number): Legs {
   if (!(factor > 0)) throw new RangeError(`factor must be above 0: it is ${factor}`);
