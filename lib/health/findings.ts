@@ -132,20 +132,19 @@ function losses({ losses: { lost, doubtful, missing } }: Situation): Diagnosis[]
       code: "ranges-lost",
       nodes: nodes.length > 0 ? nodes : lost.waitingFor,
       share: lost.share,
-      text: `${extent(lost, "lost")}, because ${
-        nodes.length > 0 ? disks : "no owner has a disk that ever held them"
-      }. A get that finds nothing there fails, and nothing is reaped.`,
+      text: `${extent(lost, "lost")}, because ` +
+        `${nodes.length > 0 ? disks : "no owner has a disk that ever held them"}. A get that ` +
+        "finds nothing there fails, and nothing is reaped.",
       grave: true,
     },
     doubtful.starts.length > 0 && {
       code: "ranges-in-doubt",
       nodes,
       share: doubtful.share,
-      text: `${extent(doubtful, "in doubt")}, because ${
-        isLost ? "some of those disks also held them" : disks
-      }. Acknowledged writes may be only there, so a get may find an older value, or none.${
-        isLost ? "" : " Until this ends, nothing is reaped."
-      }`,
+      text: `${extent(doubtful, "in doubt")}, because ` +
+        `${isLost ? "some of those disks also held them" : disks}. Acknowledged writes may be ` +
+        "only there, so a get may find an older value, or " +
+        `none.${isLost ? "" : " Until this ends, nothing is reaped."}`,
       grave: true,
     },
   );
@@ -221,10 +220,8 @@ function whatWorks(cost: Cost, isAlone: boolean, situation: Situation): string {
     !getsWork && putsWork && "Puts work.",
     worse.length > 0 && `But requests that clients send to ${listed(worse)} can fail.`,
     unsure.length > 0 &&
-      `For ${unreadable.length > 0 ? "another " : ""}${
-          formatShare(shareOf(unsure))
-        } of the keys, ` +
-        `fewer than R=${r} owners answer, so a get may miss the latest write.`,
+      `For ${unreadable.length > 0 ? "another " : ""}${formatShare(shareOf(unsure))} of the ` +
+        `keys, fewer than R=${r} owners answer, so a get may miss the latest write.`,
   );
 }
 

@@ -180,10 +180,8 @@ export function apartStep(nodes: readonly NodeId[], situation: Situation): strin
 
 export function reuseStep(nodes: readonly NodeId[], situation: Situation): string {
   const again = restoreAgain((words) => situation.admin(words), undefined);
-  return `${again}\nIf you did not mean to restore ` +
-    `all nodes, restart ${
-      listed(nodes)
-    } without --restored or DYNAMO_RESTORED, one node at a time.`;
+  return `${again}\nIf you did not mean to restore all nodes, restart ${listed(nodes)} without ` +
+    "--restored or DYNAMO_RESTORED, one node at a time.";
 }
 
 /**

@@ -51,9 +51,9 @@ function destructionRisk(situation: Situation, goes: NodeId, { lost }: Change): 
   const others = [...new Set(risked.flatMap(othersOf))].sort();
   return sentences(
     lost === undefined
-      ? `this can destroy acknowledged writes in ${
-        formatRanges({ ranges: risked.length, share: shareOf(risked) })
-      }: those that are only on ${listed([goes, ...others])}.`
+      ? "this can destroy acknowledged writes in " +
+        `${formatRanges({ ranges: risked.length, share: shareOf(risked) })}: those that are ` +
+        `only on ${listed([goes, ...others])}.`
       : `this destroys all keys of ${formatRanges(lost)}, of which ${goes} is the last owner, ` +
         "and can destroy the latest writes of its other ranges.",
     `If ${goes} can still start on its disk, do that instead, as it cannot once it is removed.`,
@@ -89,8 +89,8 @@ export const OVERWRITING_A_LOSS =
 export function overwriteAdvice(view: ClusterView, asker: Asker, isOfStore: boolean): string {
   const stays = "Those changes are newer than the file, and stay.";
   if (isOfStore || !isHealthy(view, asker)) return stays;
-  return `${stays} Only if they were a mistake, save them with ${
-    new Situation(view, asker).admin("export --out before-restore.jsonl")
-  }, choose the keys with --key or --prefix, and add --overwrite. That brings deleted keys back, ` +
-    "and destroys the newer values of all chosen keys.";
+  return `${stays} Only if they were a mistake, save them with ` +
+    `${new Situation(view, asker).admin("export --out before-restore.jsonl")}, choose the ` +
+    "keys with --key or --prefix, and add --overwrite. That brings deleted keys back, and " +
+    "destroys the newer values of all chosen keys.";
 }

@@ -31,9 +31,8 @@ function renew(code: WarningCode): Step {
 }
 
 function fixFirst(nodes: readonly NodeId[]): string {
-  return `First mend ${listed(nodes)}: see ${
-    wordFor(nodes.length, "its finding", "their findings")
-  }.`;
+  return `First mend ${listed(nodes)}: see ` +
+    `${wordFor(nodes.length, "its finding", "their findings")}.`;
 }
 
 /**
@@ -51,13 +50,13 @@ const raiseLimit: Step = (nodes) =>
   `Restart ${oneByOne(nodes)} with a higher --keys-max, and with the memory for it.`;
 
 const merge: Step = ([id], situation) =>
-  "Ask both clusters for their status, and keep the one with your data. To give up " +
-  `the one at the address of ${id}, keep clients away from it, and save its keys with ${
-    situation.admin("export --partial --out second.jsonl", id)
-  }. Stop all its nodes, and keep their directories. Start each on the member's own disk or on ` +
-  `an empty one, with the other cluster's ${JOIN_FLAGS}. Once they are ready, run ${
-    situation.admin("import --in second.jsonl", id)
-  }. To keep both clusters, give this one other ports.`;
+  "Ask both clusters for their status, and keep the one with your data. To give up the one at " +
+  `the address of ${id}, keep clients away from it, and save its keys with ` +
+  `${situation.admin("export --partial --out second.jsonl", id)}. Stop all its nodes, and ` +
+  "keep their directories. Start each on the member's own disk or on an empty one, with the " +
+  `other cluster's ${JOIN_FLAGS}. Once they are ready, run ` +
+  `${situation.admin("import --in second.jsonl", id)}. To keep both clusters, give this one ` +
+  "other ports.";
 
 const startAgain: Step = (nodes, situation) => {
   const { view: { ranges, members }, asker: { config: { r, w } } } = situation;
@@ -98,9 +97,8 @@ const completeRestore: Step = (_, situation) => {
   const mismatch = mismatchStep(restoring, absent.length === 0 ? awaited : [], situation);
   if (mismatch !== "") return mismatch;
   return sentences(
-    `To restore all nodes, start ${
-      listed(absent)
-    } with --restored ${restoring}, on the snapshots of this backup.`,
+    `To restore all nodes, start ${listed(absent)} with --restored ${restoring}, on the ` +
+      "snapshots of this backup.",
     "If a snapshot is gone for good, start its node on an empty disk.",
     down.length === 1 && members.size > Math.max(r, w) &&
       `To go on without ${down[0]}, run ${situation.admin(`remove ${down[0]}`, nodes[0])}.`,
@@ -170,9 +168,8 @@ function mergeOutdated(nodes: readonly NodeId[], situation: Situation, choice: s
     return (paths.length > 0 ? paths : [undefined]).map((path) => {
       const out = path ? `${id}-${path.split(/[/\\]/).at(-1)}.jsonl` : `${id}.jsonl`;
       const where = path ? `on ${id}` : `(FILE is the file that the warning of ${id} names)`;
-      return `${storeExport(out, path)} ${where} and ${
-        situation.admin(`import ${choice} --in ${quoted(out)}`)
-      }`;
+      return `${storeExport(out, path)} ${where} and ` +
+        `${situation.admin(`import ${choice} --in ${quoted(out)}`)}`;
     });
   }).join(", then ");
 }
@@ -192,29 +189,24 @@ const bringDisksBack: Step = onceAllServe((_, situation) => {
   }
   const isLate = lacksSnapshots(situation);
   const awaited = isLate ? [] : awaitedMembers(situation);
-  const merging = `${storeExport("disk.jsonl")} (FILE is the store in it) and ${
-    situation.admin("import --in disk.jsonl")
-  }`;
+  const merging = `${storeExport("disk.jsonl")} (FILE is the store in it) and ` +
+    `${situation.admin("import --in disk.jsonl")}`;
   const outdated = [...new Set(situation.warnings(["outdated-store"]).map(([id]) => id))];
+  // An outdated store is older than the disk that a doubt waits for. It is better than nothing only
+  // for a lost range.
+  const outdatedStep = situation.losses.lost.starts.length === 0
+    ? "leave it out"
+    : `run ${mergeOutdated(outdated, situation, "--only-lost")}`;
   const rest = sentences(
     isLate && "Start no node on a snapshot that the restore lacked. If one has set it aside as " +
         `outdated${situation.paths(outdated, "outdated-store")}, merge that file.`,
-    // An outdated store is older than the disk that a doubt waits for. It is better than nothing
-    // only for a lost range.
-    outdated.length > 0 && !isLate &&
-      `An outdated file is no such disk: ${
-        situation.losses.lost.starts.length === 0
-          ? "leave it out"
-          : `run ${mergeOutdated(outdated, situation, "--only-lost")}`
-      }.`,
-    `Import your last export too, if you have not, with ${
-      situation.admin("import --only-lost --in FILE")
-    }.`,
+    outdated.length > 0 && !isLate && `An outdated file is no such disk: ${outdatedStep}.`,
+    "Import your last export too, if you have not, with " +
+      `${situation.admin("import --only-lost --in FILE")}.`,
     "In lost ranges, older data can bring back keys that were deleted since.",
   ) +
-    `\nLast, ${
-      situation.admin("accept-loss")
-    } gives up for good the writes that are still missing.`;
+    `\nLast, ${situation.admin("accept-loss")} gives up for good the writes that are still ` +
+    "missing.";
   if (awaited.length === 0) {
     return `Merge each missing disk that you can read, with ${merging}. ${rest}`;
   }
@@ -262,13 +254,12 @@ function repairRecords(nodes: readonly NodeId[], situation: Situation): string {
  */
 export const STEPS = {
   "store-gone": (nodes, situation) =>
-    `If the file${situation.paths(nodes)} was only renamed, rename it back. ` +
-    "Otherwise stop no node, as that ends the " +
-    `data, until ${
-      situation.admin("export --partial --out rescued.jsonl")
-    } has saved the keys, and ` +
-    `you have a copy of the secret. Then start ${oneByOne(nodes)} on an empty directory. Once ` +
-    `all members are ready, run ${situation.admin("import --in rescued.jsonl")}, and status again.`,
+    `If the file${situation.paths(nodes)} was only renamed, rename it back. Otherwise stop no ` +
+    "node, as that ends the data, until " +
+    `${situation.admin("export --partial --out rescued.jsonl")} has saved the keys, and you ` +
+    `have a copy of the secret. Then start ${oneByOne(nodes)} on an empty directory. Once ` +
+    `all members are ready, run ${situation.admin("import --in rescued.jsonl")}, and status ` +
+    "again.",
   "claimed": merge,
   "other-cluster": merge,
   "displaced": merge,
@@ -318,45 +309,35 @@ export const STEPS = {
   "restore-apart": apartStep,
   "restore-name-used": reuseStep,
   "record-lost": (_, situation) =>
-    `Put or delete those keys, or run ${
-      situation.admin("import --key KEY --in FILE")
-    } with your last ` +
-    "export, which lacks their later changes. The warning and the log name the keys.",
+    `Put or delete those keys, or run ${situation.admin("import --key KEY --in FILE")} with ` +
+    "your last export, which lacks their later changes. The warning and the log name the " +
+    "keys.",
   "record-unreadable": onceAllServe(repairRecords),
   "outdated-store": (nodes, situation) =>
     (situation.losses.lost.starts.length > 0
       ? "First fill the lost ranges: see their finding."
-      : `Only if keys are missing, run ${
-        mergeOutdated(nodes, situation, "--key KEY")
-      }. Without --key or ` +
-        "--prefix, the import also brings back the keys that were deleted since.") +
-    `\nMove the file${
-      situation.paths(nodes, "outdated-store")
-    } elsewhere, with its -wal file if it has ` +
-    "one, and keep it: it may hold the only copy of some writes.",
+      : `Only if keys are missing, run ${mergeOutdated(nodes, situation, "--key KEY")}. Without ` +
+        "--key or --prefix, the import also brings back the keys that were deleted since.") +
+    `\nMove the file${situation.paths(nodes, "outdated-store")} elsewhere, with its -wal file ` +
+    "if it has one, and keep it: it may hold the only copy of some writes.",
   "store-set-aside": (nodes, situation) =>
-    `Once the cluster is healthy, delete that file${
-      situation.paths(nodes, "store-set-aside")
-    }, or move ` +
-    "it elsewhere.",
+    `Once the cluster is healthy, delete that file${situation.paths(nodes, "store-set-aside")}, ` +
+    "or move it elsewhere.",
   "keys-near-limit": (nodes, situation) =>
     `${raiseLimit(nodes, situation)} More nodes help too, and so do deletes once they are reaped.`,
   "lagging": onceAllServe((_, situation) =>
     // A repair needs Merkle trees, and nodes without anti-entropy keep none.
     situation.asker.config.antiEntropyIntervalMs === 0
-      ? `Run ${situation.admin("export --out all.jsonl")} and ${
-        situation.admin("import --in all.jsonl")
-      }.`
-      : `Run ${
-        situation.admin("repair")
-      }. If it falls behind again, look at its disk and its network.`
+      ? `Run ${situation.admin("export --out all.jsonl")} and ` +
+        `${situation.admin("import --in all.jsonl")}.`
+      : `Run ${situation.admin("repair")}. If it falls behind again, look at its disk and its ` +
+        "network."
   ),
   "single-copy": (_, situation) =>
     "N cannot change. For three copies, keep clients away, and save the keys with " +
-    `${
-      situation.admin("export --complete --out all.jsonl")
-    }. Stop all nodes, keep their directories, ` +
-    `start them with --peers on empty ones, and run ${situation.admin("import --in all.jsonl")}.`,
+    `${situation.admin("export --complete --out all.jsonl")}. Stop all nodes, keep their ` +
+    "directories, start them with --peers on empty ones, and run " +
+    `${situation.admin("import --in all.jsonl")}.`,
   "secret-refused": (nodes) =>
     `Give ${listed(nodes)} the secret of the other members, and send SIGHUP.`,
   "settings-differ": () => "Restart the nodes that differ, one at a time, with equal flags.",
