@@ -47,7 +47,8 @@ export function placements({ run, frame }: Instant, added: number) {
     ids.push(id);
   }
   if (added < 0) ids.splice(added);
-  const old = ids.length > 1 && (added > 0 || ids.length > nodes.length) ? ids.slice(0, -1) : ids;
+  const hasNewcomer = ids.length > 1 && (added > 0 || ids.length > nodes.length);
+  const old = hasNewcomer ? ids.slice(0, -1) : ids;
   const ringOf = (members: readonly string[]) =>
     ringOfTokens(state.tokens.filter(({ owner }) => members.includes(owner)));
   const before = ringOf(old);
@@ -74,11 +75,10 @@ export function Hashing(instant: Instant) {
     return `Adding ${newcomer} moved ${from.length} of ${KEYS} keys${givers && `, from ${givers}`}`;
   };
   const words = (rule: "mod" | "ring") =>
-    ids.map((id) =>
-      `${id} has ${
-        listed(keys.filter((key) => key[rule][1] === id).map(({ hash }) => `${hash}`)) || "no key"
-      }.`
-    ).join(" ");
+    ids.map((id) => {
+      const hashes = keys.filter((key) => key[rule][1] === id).map(({ hash }) => `${hash}`);
+      return `${id} has ${listed(hashes) || "no key"}.`;
+    }).join(" ");
   const keyProps = (hash: number, [was, is = ""]: readonly string[]) => (
     { name: `${hash}`, mark: ids.indexOf(is), fill: was === is ? "plain" : "filled" } as const
   );

@@ -82,9 +82,10 @@ function Sizes(first: { readonly n: number; readonly r: number; readonly w: numb
       onValue={(to) => sizes.value = { n, r, w, [name]: to }}
     />
   );
-  const words = `${explainQuorum(n, r, w)?.rule}: ${
-    r + w > n ? "the sets overlap, if only owners count" : "the sets can miss each other"
-  }.`;
+  const outcome = r + w > n
+    ? "the sets overlap, if only owners count"
+    : "the sets can miss each other";
+  const words = `${explainQuorum(n, r, w)?.rule}: ${outcome}.`;
   return (
     <details class="picture-sizes">
       <summary>Try other sizes</summary>

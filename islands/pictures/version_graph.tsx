@@ -77,9 +77,8 @@ export function VersionGraph({ item, versions, picked, onPick }: GraphProps) {
   const boxes = boxesOf(versions);
   const words = versions.map(({ chip, coordinator, clock, fate, parents }) => {
     const past = listed(parents.flatMap((i) => versions[i]?.chip ?? []).map(chipName)) || "nothing";
-    return `${
-      chipName(chip)
-    }, ${chip.text}, written through ${coordinator} after reading ${past}, ${clock}: ${fate}.`;
+    const origin = `written through ${coordinator} after reading ${past}`;
+    return `${chipName(chip)}, ${chip.text}, ${origin}, ${clock}: ${fate}.`;
   }).join(" ");
   const none = `No write of ${shorten(item, 20)} has been seen yet.`;
   return (

@@ -88,9 +88,8 @@ export function describeGraph(instant: Instant, versions: readonly DrawnVersion[
   const notation = describeNotation(scenario.config.mode, versions.map(({ clock }) => clock));
   const legend = `Arrow: the next writer had read it. ${notation}`;
   if (heldCount > 0) {
-    return `${legend} Not drawn: ${
-      plural(heldCount, "version")
-    } that nodes hold. The tab Keys has all.`;
+    const count = plural(heldCount, "version");
+    return `${legend} Not drawn: ${count} that nodes hold. The tab Keys has all.`;
   }
   const olderCount = made.length - versions.length;
   return olderCount > 0 ? `${legend} Not drawn: ${plural(olderCount, "older version")}.` : legend;

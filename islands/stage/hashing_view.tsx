@@ -125,9 +125,8 @@ function describeChange({ first: { change, moves }, all }: Moves, instant: Insta
     // With N > 1, the text does not say "takes from": the neighbour holds copies before and after the
     // change.
     if (all.ring.n > 1) {
-      return `${keys} ${moves.length > 1 ? "get" : "gets"} ${
-        isJoin ? member : others
-      } as first owner`;
+      const firstOwners = isJoin ? member : others;
+      return `${keys} ${moves.length > 1 ? "get" : "gets"} ${firstOwners} as first owner`;
     }
     return isJoin ? `takes ${keys} from ${others}` : `gives ${keys} to ${others}`;
   };

@@ -141,12 +141,11 @@ function checkDeed(timeline: Timeline, operation, at: string, name: string, deed
 /** Returns what each form of sentence claims. A sentence of any other form fails the test. */
 function claimsOf(timeline: Timeline, explanation, sentence) {
   const { valueNames, scenario, operations, finished: { driver: { history } } } = timeline;
-  const labelOf = (each) =>
-    SHOPPERS[each.client] === undefined
-      ? valueNames.labelOf(each)
-      : `${SHOPPERS[each.client]}’s ${
-        each.kind === "get" ? "read" : `write of ${valueNames.inWords([each])}`
-      }`;
+  const labelOf = (each) => {
+    if (SHOPPERS[each.client] === undefined) return valueNames.labelOf(each);
+    const request = each.kind === "get" ? "read" : `write of ${valueNames.inWords([each])}`;
+    return `${SHOPPERS[each.client]}’s ${request}`;
+  };
   const named = (label: string) => {
     const found = operations.find((each) =>
       labelOf(each) === label && [each.startedAt, each.endedAt].includes(sentence.at)

@@ -135,7 +135,8 @@ function describeShortfall(answered: readonly string[], needed: number): string 
 
 function endOf(operation: OperationView, name: string, run: RunView): string {
   const { kind, node, outcome, values, acks, needed, record } = operation;
-  const [what, quorum] = kind === "get" ? ["read", `R = ${needed}`] : ["write", `W = ${needed}`];
+  const what = kind === "get" ? "read" : "write";
+  const quorum = `${kind === "get" ? "R" : "W"} = ${needed}`;
   if (outcome !== "ok") {
     if (!record?.isHeard) return `${name}’s ${what} ${silenceOf(operation) ?? `failed at ${node}`}`;
     const answered = record.replicas.filter((each) => each.outcome === "answered");

@@ -37,9 +37,8 @@ export function resizedList(question: Question, count: unknown): Question[] | nu
 export function lostZonesNote(earlier: Question, later: Question): string | null {
   const lost = zonesOf(earlier).filter((zone) => zone && !zonesOf(later).includes(zone));
   if (lost.length === 0 || !Array.isArray(later.nodes)) return null;
-  return `No node is left in ${
-    listed(lost.map(String))
-  }, and new ones will not go there. Back undoes this.`;
+  const zones = listed(lost.map(String));
+  return `No node is left in ${zones}, and new ones will not go there. Back undoes this.`;
 }
 
 export function isListUnused(question: Question): boolean {

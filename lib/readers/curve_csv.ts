@@ -167,10 +167,9 @@ function pairWarnings({ head, separator, firstRows }: Table): string[] {
   );
   if (head !== null || first === undefined || !areAmbiguous) return [];
   const [time, load] = first.cells;
+  const reading = `the time ${time} and the load ${Number(load)}`;
   return [
-    `Warning: '${time},${load}' in line ${first.line} is read as the time ${time} and the load ${
-      Number(load)
-    }. ` +
+    `Warning: '${time},${load}' in line ${first.line} is read as ${reading}. ` +
     "If it is one number, write such numbers without the comma. If not, add the first line time,load.",
   ];
 }

@@ -129,7 +129,12 @@ function secondsOf(text: string, order: DateOrder): number {
     found?.isCertain(name) ? found.get(name) as number : usual;
   if (found === undefined || part("month") === 0 && !hasClock(text)) return NaN;
   const year = part("year", part("month") === 0 ? 1970 : 2024);
-  return Date.UTC(year, part("month", 1) - 1, part("day", 1), part("hour"), part("minute")) /
-      1_000 +
-    part("second") - 60 * part("timezoneOffset") + seconds;
+  const startMs = Date.UTC(
+    year,
+    part("month", 1) - 1,
+    part("day", 1),
+    part("hour"),
+    part("minute"),
+  );
+  return startMs / 1_000 + part("second") - 60 * part("timezoneOffset") + seconds;
 }

@@ -75,9 +75,8 @@ function numericTimes(
   if (epoch !== undefined) return { seconds, are: `taken as Unix time in ${epoch}` };
   // Numbers in this range may be a spreadsheet's dates: days since 1900, for the years 2009 to
   // 2036.
-  if (
-    values.every((value) => value > 40_000 && value < 50_000) && !values.every(Number.isInteger)
-  ) {
+  const mayBeDays = values.every((value) => value > 40_000 && value < 50_000);
+  if (mayBeDays && !values.every(Number.isInteger)) {
     const first = numbers[0] as NumberCell;
     const why = `'${first.digits}' may be seconds or a spreadsheet's date`;
     throw new LineError(first.line, `${why}: save it as a date with its time, or ${NAME_THE_UNIT}`);

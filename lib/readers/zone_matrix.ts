@@ -153,10 +153,9 @@ function matrixIn(
   const count = [...zones.values()].reduce((sum, row) => sum + row.size, 0);
   const names = new Set([...zones].flatMap(([from, row]) => [from, ...row.keys()]));
   const empty = pairs.length - cells.length + zeros;
+  const size = `${plural(count, "latency", "latencies")} between ${plural(names.size, "zone")}`;
   const about = [
-    `Read a matrix of ${plural(count, "latency", "latencies")} between ${
-      plural(names.size, "zone")
-    }, in ${listed([...units])}.`,
+    `Read a matrix of ${size}, in ${listed([...units])}.`,
     `They are ${kind === "one-way" ? "one way" : "round trips and were halved"}, ${reason}.`,
     ...renamed.length > 0 ? [`Renamed ${someOf(renamed)}.`] : [],
     leftOut([

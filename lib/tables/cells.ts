@@ -85,9 +85,8 @@ export function markOf(
   // If the other numbers are like 950, the mark in 1,240 may well separate thousands.
   const mayGroup = rest.every((digits) => digits.length <= 3 && /^\d+$/.test(digits)) &&
     rest.some((digits) => digits.length === 3);
-  if (
-    kind === "loads" && open.every(({ digits }) => !digits.includes(mark === "comma" ? "." : ","))
-  ) {
+  const otherSign = mark === "comma" ? "." : ",";
+  if (kind === "loads" && open.every(({ digits }) => !digits.includes(otherSign))) {
     // If every load has the form 1,240, both decimal marks give the same curve, because only ratios
     // matter.
     if (rest.length === 0) return "point";
@@ -144,9 +143,9 @@ export function headOf(given: string): Head {
     if (unit === "min" || unit === "h" || word === "S" || word === "US" && !cell.includes("_")) {
       return isMarked ? unit : null;
     }
-    return word === "s" && i === 0 && words.length > 1 || /^second$/i.test(word) && !isMarked
-      ? null
-      : unit;
+    const isLegS = word === "s" && i === 0 && words.length > 1;
+    const isUnmarkedSecond = /^second$/i.test(word) && !isMarked;
+    return isLegS || isUnmarkedSecond ? null : unit;
   };
   const at = words.findLastIndex((word, i) => unitAt(word, i) !== null);
   const rest = words.filter((_, i) => i !== at).map((word) => word.toLowerCase());

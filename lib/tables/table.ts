@@ -289,11 +289,14 @@ function bodyStart(rows: readonly CsvLine[]): number {
   );
   // A row with a time and a missing or damaged value belongs to the data, and is not a title.
   const isTimed = ({ cells }: CsvLine) => cells.length > 1 && /\d[-/:.]\d/.test(cells[0] ?? "");
-  const belongs = (row: CsvLine) =>
+  const isTimedData = (row: CsvLine) =>
     isTimed(row) && isTimed(typical) &&
-      row.cells.slice(1).every((cell) => isMissing(cell) || /\p{N}/u.test(cell)) ||
-    isData(row) && (named !== -1 || row.cells.length === typical.cells.length) ||
+    row.cells.slice(1).every((cell) => isMissing(cell) || /\p{N}/u.test(cell));
+  const fitsTable = (row: CsvLine) =>
+    isData(row) && (named !== -1 || row.cells.length === typical.cells.length);
+  const recordsFailure = (row: CsvLine) =>
     filled(row).some((cell) => isMissing(cell) || FAILED.test(cell));
+  const belongs = (row: CsvLine) => isTimedData(row) || fitsTable(row) || recordsFailure(row);
   while (start > named + 1 && belongs(rows[start - 1] as CsvLine)) start--;
   return start;
 }

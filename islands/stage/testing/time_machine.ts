@@ -12,9 +12,9 @@ import { workerOnThread } from "./worker_on_thread.ts";
 export function timeMachine(server = new TimelineServer()) {
   const machine = new TimeMachine(connect<TimelineServer>(workerOnThread(server)).calls);
   const settled = async () => {
-    do await new Promise((resolve) => setTimeout(resolve, 1)); while (
-      machine.progress.value !== null
-    );
+    do {
+      await new Promise((resolve) => setTimeout(resolve, 1));
+    } while (machine.progress.value !== null);
     await new Promise((resolve) => setTimeout(resolve, 1));
   };
   return { machine, settled };

@@ -89,6 +89,7 @@ export function KeysPanel({ machine, run }: RunProps) {
   const frame = machine.frames.main.value;
   if (frame === null) return null;
   const { keyCount, divergentCount, keys } = frame;
+  const allKeys = plural(keyCount, "key");
   const clocks = keys.flatMap(({ key, copies }) =>
     copies.flatMap((copy) => Scenes.of(run, key).versionsIn(copy).map(({ clock }) => clock))
   );
@@ -104,9 +105,7 @@ export function KeysPanel({ machine, run }: RunProps) {
         <p class="small">
           {divergentCount === 0
             ? `The copies of ${keyCount === 1 ? "the key" : `all ${keyCount} keys`} are equal.`
-            : `The copies of ${divergentCount} of ${
-              plural(keyCount, "key")
-            } differ. No node knows that.`}
+            : `The copies of ${divergentCount} of ${allKeys} differ. No node knows that.`}
         </p>
       </div>
       <p class="small">{describeNotation(run.scenario.config.mode, clocks)}</p>

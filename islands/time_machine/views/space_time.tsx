@@ -36,6 +36,7 @@ export function SpaceTime({ machine, run, spanUs }: SpaceTimeProps) {
   const lane = Math.min(LANE_HEIGHT_MAX, (HEIGHT_MAX - TOP - AXIS) / lanes);
   const height = TOP + lanes * lane + AXIS;
   const from = at - spanUs / 2;
+  const period = `from ${formatMs(from / 1_000)} to ${formatMs((from + spanUs) / 1_000)}`;
   useEffect(() => {
     const element = canvas.current;
     const context = element?.getContext("2d");
@@ -61,9 +62,7 @@ export function SpaceTime({ machine, run, spanUs }: SpaceTimeProps) {
       class="space-time"
       height={height}
       role="img"
-      aria-label={`Messages from ${formatMs(from / 1_000)} to ${formatMs((from + spanUs) / 1_000)}${
-        selected === null ? "" : ", one of them selected"
-      }`}
+      aria-label={`Messages ${period}${selected === null ? "" : ", one of them selected"}`}
       onClick={pick}
     />
   );

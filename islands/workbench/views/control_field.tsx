@@ -88,6 +88,8 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
   const isCurrent = !editor.bench.mistake.value && !(control.part && options);
   const note = isCurrent && editor.bench.checked.value?.notes[path];
   const chosen = options?.indexOf(values[0] ?? defaultValue ?? false);
+  const mayBeUnset = typeof options?.[0] === "string" && control.emptyValue === undefined;
+  const hasEmptyOption = chosen === -1 || mayBeUnset;
   return (
     <div class={`control ${isVaried ? "control-varied" : ""}`}>
       <label for={id} title={about}>{label}</label>
@@ -99,12 +101,11 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
           value={chosen}
           onChange={({ currentTarget }) => set([options[Number(currentTarget.value)] ?? []].flat())}
         >
-          {(chosen === -1 || typeof options[0] === "string" && control.emptyValue === undefined) &&
-            (
-              <option value={-1}>
-                {defaultValue === OWN_SPEC ? defaultValue : emptyLabel ?? "default"}
-              </option>
-            )}
+          {hasEmptyOption && (
+            <option value={-1}>
+              {defaultValue === OWN_SPEC ? defaultValue : emptyLabel ?? "default"}
+            </option>
+          )}
           {options.map((option, i) => <option key={i} value={i}>{wordOf(option, control)}</option>)}
         </select>
       )}

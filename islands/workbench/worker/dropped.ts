@@ -89,9 +89,9 @@ function withChosenZones(
   const matrix = file.fields.zones as ZoneSpecs;
   const zones = zoneNames(matrix);
   if (only === undefined) {
-    const error = `'${file.name}' has ${zones.length} regions, and the cluster ${
-      plural(zonesMax, "node")
-    }. Choose two or more`;
+    const nodes = plural(zonesMax, "node");
+    const error =
+      `'${file.name}' has ${zones.length} regions, and the cluster ${nodes}. Choose two or more`;
     return zones.length > zonesMax ? { error, zones } : file;
   }
   const unused = zones.filter((zone) => !only.includes(zone));

@@ -67,9 +67,9 @@ export function controlNotes(scenarios: readonly Scenario[]): Record<string, str
   if (capacity !== undefined) {
     const inAll = (each: Scenario): number => requestsOf(each, each.capacity?.stepsPerSecond ?? 0);
     const perNode = range((each) => inAll(each) / each.nodes.length);
-    notes["capacity.stepsPerSecond"] = `About ${perNode} requests a second a node, ${
-      range(inAll)
-    } in all.`;
+    const total = range(inAll);
+    notes["capacity.stepsPerSecond"] =
+      `About ${perNode} requests a second a node, ${total} in all.`;
   }
   if (network.bytesPerSecond !== undefined) {
     const megabits = range((each) => 8e-6 * (each.network.bytesPerSecond ?? 0));

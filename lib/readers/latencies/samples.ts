@@ -135,10 +135,9 @@ export function describeSamples(summary: SamplesSummary, control: string = "--ti
   const correction = summary.isAssumed
     ? ` (assumed). If that is wrong, set ${control} to ${other}`
     : "";
+  const unitNames = units.join(" and ") || "ms (assumed, as the file names no unit)";
   return [
-    `Read ${count} ${noun}${from} in ${
-      units.join(" and ") || "ms (assumed, as the file names no unit)"
-    }:`,
+    `Read ${count} ${noun}${from} in ${unitNames}:`,
     `median ${ms(medianMs)}, largest ${ms(largestMs)},`,
     `${rowsLeftOut} ${wordFor(rowsLeftOut, "row")} left out.`,
     `Format: ${format}.`,
