@@ -6,7 +6,7 @@
  * The dashboard itself renders the pages. Their links are made relative, and whatever needs a
  * server is left out.
  */
-import { basename, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { CATALOGUE } from "../lib/experiments/catalogue/catalogue.ts";
 import { ENGINES } from "../lib/experiments/experiment.ts";
 import { fetchPackages } from "../cluster/launcher/package_cache.ts";
@@ -20,6 +20,7 @@ import { EXERCISES, LESSONS, WORKED_EXERCISES } from "../server/pages/lessons.ts
 import { MANUAL_PAGES } from "../server/pages/manual.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { EXIT_REFUSED, fail, readArguments, writeAll } from "./options.ts";
+import { REPORT, reportsBelow } from "./site/reports.ts";
 import { relativePage, reportInSite, siteFiles } from "./site/static_page.ts";
 
 interface Flags {
@@ -28,7 +29,6 @@ interface Flags {
 }
 
 const HOST = "127.0.0.1";
-const REPORT = "report.html";
 
 const PAGES: readonly string[] = [
   "/",
@@ -88,21 +88,6 @@ async function pageSource() {
     return await answer.text();
   };
   return { assets, read, close: () => laboratory.runs.close() };
-}
-
-/**
- * Returns the HTML of each `report.html` below `folder`, keyed by the name of the folder that holds
- * it.
- */
-async function reportsBelow(folder: string): Promise<ReadonlyMap<string, string>> {
-  const found = new Map<string, string>();
-  for await (const { name, isDirectory, isFile } of Deno.readDir(folder)) {
-    const path = join(folder, name);
-    if (isFile && name === REPORT) found.set(basename(folder), await Deno.readTextFile(path));
-    if (!isDirectory) continue;
-    for (const [report, html] of await reportsBelow(path)) found.set(report, html);
-  }
-  return found;
 }
 
 async function write(path: string, content: string | Uint8Array): Promise<void> {

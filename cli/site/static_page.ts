@@ -2,6 +2,7 @@
  * Turns a page of the dashboard into a file of a static site. The site may lie below any path, so all
  * links become relative. A page `/learn/siblings` becomes `learn/siblings/index.html`.
  */
+import { escaped } from "../../lib/experiments/report/plot_svg.ts";
 
 /**
  * The Content Security Policy of the static site. It is like the dashboard's, but without
@@ -106,9 +107,9 @@ export function reportInSite(html: string): string {
  * there are any.
  */
 export function siteFiles(reports: readonly string[]): Readonly<Record<string, string>> {
-  const list = reports.toSorted().map((name) => `<li><a href="${name}/">${name}</a></li>`).join(
-    "\n",
-  );
+  const itemOf = (name: string): string =>
+    `<li><a href="${encodeURIComponent(name)}/">${escaped(name)}</a></li>`;
+  const list = reports.toSorted().map(itemOf).join("\n");
   const files = { "site.js": SCRIPT, "site.css": STYLES };
   if (reports.length === 0) return files;
   return {
