@@ -86,10 +86,9 @@ async function packed(
   value: unknown,
   charactersMax = LINK_CHARACTERS_MAX,
 ): Promise<string | null> {
-  const bytes = await through(
-    new TextEncoder().encode(JSON.stringify(value)),
-    new CompressionStream("deflate-raw"),
-  );
+  const text = new TextEncoder().encode(JSON.stringify(value));
+  if (text.length > TEXT_BYTES_MAX) return null;
+  const bytes = await through(text, new CompressionStream("deflate-raw"));
   if (bytes.length > charactersMax) return null;
   const fragment = prefix + base64url(bytes);
   return fragment.length <= charactersMax ? fragment : null;
@@ -101,7 +100,8 @@ async function unpacked(prefix: string, fragment: string): Promise<unknown> {
     const bytes = bytesOf(fragment.slice(prefix.length));
     const text = await through(bytes, new DecompressionStream("deflate-raw"));
     return JSON.parse(new TextDecoder().decode(text));
-  } catch {
+  } catch (error) {
+    if (error instanceof LinkError) throw error;
     throw new LinkError("This link is incomplete: ask for it again, or for its content as a file.");
   }
 }
