@@ -38,21 +38,8 @@ export interface RequestTiming {
  */
 export function timingOf(event: Extract<ProtocolEvent, { type: "request" }>): RequestTiming {
   const { method, key, node, needed, outcome, replicas } = event;
-  const servedMs = servedUs(event) / 1000;
+  const servedMs = event.tookUs / 1000;
   return makeTiming({ method, key, coordinator: node, needed, servedMs, outcome }, replicas);
-}
-
-/**
- * Returns when the client was answered, in microseconds from the start of the request. For a
- * successful request, it takes the time of the Rth or Wth answer. That is earlier than
- * `event.tookUs` if the coordinator then still waited, such as for its own disk.
- */
-export function servedUs(event: Extract<ProtocolEvent, { type: "request" }>): number {
-  if (event.outcome !== "ok" && event.outcome !== "absent") return event.tookUs;
-  const answers = event.replicas.flatMap(({ outcome, answeredUs }) =>
-    outcome === "answered" && answeredUs !== undefined ? [answeredUs] : []
-  ).sort((a, b) => a - b);
-  return Math.min(event.tookUs, answers[event.needed - 1] ?? Infinity);
 }
 
 /**

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { requestEvent } from "../../tests/dashboard/page_examples.ts";
-import { axisTicks, describeAnswer, servedUs, timingOf, timingOfReply } from "./request_timing.ts";
+import { axisTicks, describeAnswer, timingOf, timingOfReply } from "./request_timing.ts";
 
-Deno.test("the client was answered when the last needed replica had answered", () => {
-  assert.equal(servedUs(requestEvent()), 2_100);
-  assert.equal(servedUs(requestEvent({ needed: 1 })), 400);
-  assert.equal(servedUs(requestEvent({ tookUs: 1_900 })), 1_900);
-  assert.equal(servedUs(requestEvent({ outcome: "quorum-not-met" })), 9_000);
+Deno.test("the client was answered when the coordinator says, also after the last needed replica", () => {
+  assert.equal(timingOf(requestEvent()).servedMs, 2.1);
+  // With W=1 the coordinator still waits for its own disk, and with PW for further owners.
+  assert.equal(timingOf(requestEvent({ method: "put", needed: 1, tookUs: 9_000 })).servedMs, 9);
 });
 
 Deno.test("bars show late replicas, fallbacks, and failures with their reason", () => {
   const timing = timingOf(requestEvent({
+    tookUs: 2_000,
     replicas: [
       ...requestEvent().replicas,
       { node: "n4", primary: false, outcome: "answered", sentUs: 500, answeredUs: 2_000 },
@@ -44,6 +44,7 @@ Deno.test("a refused request is not drawn as an answered one", () => {
   );
   const refused = requestEvent({
     outcome: "quorum-not-met",
+    tookUs: 9_000,
     replicas: [
       { node: "n1", primary: true, outcome: "answered", sentUs: 0, answeredUs: 400 },
       {

@@ -20,7 +20,7 @@ export function requestEvent(change: Partial<RequestEvent> = {}): RequestEvent {
     method: "get",
     key: "k",
     outcome: "ok",
-    tookUs: 9_000,
+    tookUs: 2_100,
     needed: 2,
     node: "n1",
     at: 1_700_000_000_000,

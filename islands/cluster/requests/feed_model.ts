@@ -7,7 +7,6 @@ import { signal } from "@preact/signals";
 import { DEPRECATED_EVENTS } from "../../../lib/deprecated_names.ts";
 import { describeDownCause } from "../../../lib/dynamo/gossip/down_cause.ts";
 import type { ProtocolEvent } from "../../../contract/api.ts";
-import { servedUs } from "../../../components/plots/request_timing.ts";
 import { formatMs, plural } from "../../../lib/text/format.ts";
 
 /**
@@ -365,7 +364,7 @@ function describeRequest(
   event: Extract<ProtocolEvent, { type: "request" }>,
 ): { kind: FeedKind; text: string } {
   const answered = event.replicas.filter((replica) => replica.outcome === "answered");
-  const took = formatMs(servedUs(event) / 1000);
+  const took = formatMs(event.tookUs / 1000);
   const nodes = answered.map((replica) => replica.node).join(", ");
   switch (event.outcome) {
     case "ok":

@@ -13,6 +13,7 @@ import {
 import { timingOf } from "../../../components/plots/request_timing.ts";
 
 const event = requestEvent({
+  tookUs: 9_000,
   replicas: [
     { node: "n1", primary: true, outcome: "answered", sentUs: 0, answeredUs: 400 },
     { node: "n2", primary: true, outcome: "answered", sentUs: 1_000, answeredUs: 9_000 },
