@@ -136,25 +136,21 @@ export function describeSource({ act, goes, lost }: ChangePlan): string {
 /** A node's partition counts before and after a membership change. */
 export interface BalanceRow {
   readonly id: string;
-  /**
-   * The number of the node's tokens. Each token makes the node first in the preference list of one
-   * partition, except with `random-tokens-equal-partitions`, where tokens and partitions are
-   * independent.
-   */
-  readonly first: readonly [before: number, after: number];
+  /** The number of the node's tokens. */
+  readonly tokens: readonly [before: number, after: number];
   /** The number of partitions of which the node stores a replica. */
   readonly replicas: readonly [before: number, after: number];
 }
 
 /**
- * Returns one row of partition counts for each node, sorted by the number at the end of the node's
+ * Returns one row of counts for each node, sorted by the number at the end of the node's
  * name.
  */
 export function balanceRows({ balance: { before, after } }: ChangePlan): BalanceRow[] {
   const ids = [...new Set([...Object.keys(before), ...Object.keys(after)])];
   return ids.toSorted((a, b) => numberIn(a) - numberIn(b) || (a < b ? -1 : 1)).map((id) => ({
     id,
-    first: [before[id]?.tokens ?? 0, after[id]?.tokens ?? 0],
+    tokens: [before[id]?.tokens ?? 0, after[id]?.tokens ?? 0],
     replicas: [before[id]?.ranges ?? 0, after[id]?.ranges ?? 0],
   }));
 }

@@ -132,9 +132,9 @@ Deno.test("a refused plan and a refused commit are shown", async () => {
 Deno.test("a plan is summarised in numbers and in a sentence", () => {
   assert.equal(rangesTouched(plan), 2);
   assert.deepEqual(balanceRows(plan), [
-    { id: "n1", first: [4, 3], replicas: [8, 8] },
-    { id: "n2", first: [4, 3], replicas: [8, 6] },
-    { id: "n10", first: [0, 2], replicas: [0, 2] },
+    { id: "n1", tokens: [4, 3], replicas: [8, 8] },
+    { id: "n2", tokens: [4, 3], replicas: [8, 6] },
+    { id: "n10", tokens: [0, 2], replicas: [0, 2] },
   ]);
   assert.equal(describeChange(plan), "n10 joins");
   assert.equal(

@@ -147,12 +147,12 @@ function Plan({ model, plan }: ModelProps & { readonly plan: ChangePlan }) {
   );
 }
 
-const BALANCE_CAPTION = "Number of partitions of each node, before and after. “First”: the node " +
-  "leads the preference list. “Owner”: the node stores one of the N copies.";
+const BALANCE_CAPTION = "Each node's tokens and partitions, before and after. “Tokens”: its " +
+  "places on the ring. “Owner”: the partitions of which it stores one of the N copies.";
 
 function BalanceTable({ model, rows }: ModelProps & { readonly rows: readonly BalanceRow[] }) {
   const marks = new Map(model.cluster.value.nodes.map((node) => [node.id, node.mark]));
-  const columns = ["Node", numberColumn("First"), numberColumn("Owner")];
+  const columns = ["Node", numberColumn("Tokens"), numberColumn("Owner")];
   return (
     <Table
       label="Partitions of each node"
@@ -160,13 +160,13 @@ function BalanceTable({ model, rows }: ModelProps & { readonly rows: readonly Ba
       caption={BALANCE_CAPTION}
       columns={columns}
     >
-      {rows.map(({ id, first, replicas }) => (
+      {rows.map(({ id, tokens, replicas }) => (
         <tr key={id}>
           <th scope="row">
             {marks.has(id) && <Swatch index={marks.get(id) ?? -1} />} {id}
           </th>
           <td class="number">
-            <Change of={first} />
+            <Change of={tokens} />
           </td>
           <td class="number">
             <Change of={replicas} />
