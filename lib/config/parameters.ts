@@ -147,11 +147,16 @@ export function latency(given: Described<string>): Parameter<string> {
 
 /**
  * Defines a parameter whose value is a list of latency specs. They are separated by `|`, because
- * specs contain commas and semicolons.
+ * specs contain commas and semicolons. Commas may separate simple specs, as in
+ * `LNKD-SSD,LNKD-DISK`, which is how {@link formatValue} writes them.
  */
 export function latencies(given: Described<readonly string[]>): Parameter<readonly string[]> {
   const allowed = "latency specs or profile names, separated by |";
-  const parse = (text: string) => listOf(text, readLatency, "|");
+  const parse = (text: string) => {
+    // Apart from a list, a comma can stand only in brackets, or after a leg's name, as in `A,R=1`.
+    const hasOnlySimpleSpecs = !/[|;(]|\b([WARS]|other|remote)\s*,/.test(text);
+    return listOf(text, readLatency, hasOnlySimpleSpecs ? "," : "|");
+  };
   return { ...described(given), allowed, input: TEXT, parse };
 }
 

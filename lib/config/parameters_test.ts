@@ -35,7 +35,9 @@ Deno.test("parameters: those not given have their defaults", () => {
 
 Deno.test("parameters: a formatted value parses to the same value", () => {
   const specs = ["W=exp(1);A,R,S=uniform(0,2)", "LNKD-DISK"];
-  assert.deepEqual(PARAMETERS.profiles.parse(formatValue(specs)), specs);
+  for (const list of [specs, ["LNKD-SSD", "LNKD-DISK"], ["all=1", "2"], ["W,A,R,S=1"]]) {
+    assert.deepEqual(PARAMETERS.profiles.parse(formatValue(list)), list);
+  }
   assert.deepEqual(PARAMETERS.rates.parse(formatValue([1, 2.5])), [1, 2.5]);
 });
 
