@@ -48,7 +48,7 @@ const THRESHOLD_BYTES = [
   65_536, // Larger bodies are streamed, and exceed one value of Deno KV.
   98_304, // Above this size, a value's text lives outside V8's heap.
   409_600, // The room in a commit while compaction is due.
-  716_800, // The size limit of a commit.
+  675_840, // The room in a commit at other times.
 ];
 
 export const SWEEP_DEFAULTS = {
