@@ -32,7 +32,7 @@ export interface ScenarioOutcome {
    * The `hold` faults that actually delayed a call or a disk access. Absent for live runs, which do
    * not support holds.
    */
-  readonly holdsFelt?: readonly HoldFault[];
+  readonly effectiveHolds?: readonly HoldFault[];
 }
 
 /**

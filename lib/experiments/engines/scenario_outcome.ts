@@ -54,9 +54,9 @@ export async function outcomeOf(
   throwIfRunCrashed(run);
   const recovery = watcher?.end() ?? NOT_TIMED.unasked;
   const checks = extent === "load" ? [] : checkLosses(run, context.signal);
-  const holdsFelt = run.simulation.faults.holds.effective;
+  const effectiveHolds = run.simulation.faults.holds.effective;
   const healedAtUs = driver.healedAt;
-  return { scenario, history, checks, healedAtUs, work, convergence, recovery, holdsFelt };
+  return { scenario, history, checks, healedAtUs, work, convergence, recovery, effectiveHolds };
 }
 
 /**

@@ -47,20 +47,20 @@ export function faultWarnings(
 }
 
 /** Warns of each `hold` fault that began, but found no call or disk access to delay. */
-function holdWarnings({ scenario, healedAtUs, holdsFelt = [] }: ScenarioOutcome): string[] {
+function holdWarnings({ scenario, healedAtUs, effectiveHolds = [] }: ScenarioOutcome): string[] {
   return scenario.faults.flatMap((fault, i) => {
     if (fault.kind !== "hold" || usOf(fault.atMs) > healedAtUs) return [];
-    if (holdsFelt.some((felt) => isOccurrenceOf(fault, felt))) return [];
+    if (effectiveHolds.some((hold) => isOccurrenceOf(fault, hold))) return [];
     return `faults[${i}] kept nothing back in at least one run: no such call or disk access came in its time`;
   });
 }
 
-/** Returns true if `felt`, a hold that took effect, comes from the scenario's `fault`. */
-function isOccurrenceOf(fault: HoldFault, felt: HoldFault): boolean {
+/** Returns true if `hold`, which took effect, comes from the scenario's `fault`. */
+function isOccurrenceOf(fault: HoldFault, hold: HoldFault): boolean {
   const targetFields = ["what", "answer", "peer", "key"] as const;
-  const isSameTarget = targetFields.every((name) => felt[name] === fault[name]);
-  const isSameNode = fault.node === felt.node || fault.node === ANY_NODE;
-  const isSameTime = recurs(fault) || felt.atMs === fault.atMs;
+  const isSameTarget = targetFields.every((name) => hold[name] === fault[name]);
+  const isSameNode = fault.node === hold.node || fault.node === ANY_NODE;
+  const isSameTime = recurs(fault) || hold.atMs === fault.atMs;
   return isSameTarget && isSameNode && isSameTime;
 }
 
