@@ -202,7 +202,7 @@ async function stateOf(
     }
   }
   if (recovery.status !== "settled") {
-    const text = `its disk counts for no read yet: it waits for ${recovery.waitingFor.join(", ")}`;
+    const text = `reads do not use its disk yet: it waits for ${recovery.waitingFor.join(", ")}`;
     found.push({ code: "recovering", text });
   } else found.push(...lag);
   const cutOff = cutOffFrom(member, cluster).join(", ");

@@ -321,8 +321,8 @@ export class Operator {
       await this.probes.until(async () => {
         await requireNotAbsent();
         const { lost, missing = [] } = await view.losses() ?? {};
-        if (isLost && !lost?.starts.length) return "no node tells of a lost range";
-        return isInDoubt && missing.length === 0 ? "no node tells of a range in doubt" : null;
+        if (isLost && !lost?.starts.length) return "no node reports a lost range";
+        return isInDoubt && missing.length === 0 ? "no node reports a range in doubt" : null;
       });
       await this.wait();
       await requireNotAbsent();

@@ -194,7 +194,7 @@ function claimsOf(timeline: Timeline, explanation, sentence) {
       },
     ],
     [
-      /^(.+) failed at (\w+)(?:, which passed it on to (.+) in vain)?\.$/,
+      /^(.+) failed at (\w+)(?:, which passed it on to (.+) without success)?\.$/,
       (label, at, tried = "") => {
         const operation = named(label);
         assert.deepEqual([operation.outcome === "ok", operation.node], [false, at]);

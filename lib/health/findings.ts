@@ -72,7 +72,7 @@ export function judge(view: ClusterView, asker: Asker): Judgement {
   const findings = diagnoses.map((each, i) => {
     const next = steps[i] as string;
     // A step that an earlier finding has given already is not repeated.
-    const first = next.startsWith("First mend") ? i : steps.indexOf(next);
+    const first = next.startsWith("First fix") ? i : steps.indexOf(next);
     if (first !== i) return { ...each, next: `As for ${diagnoses[first]?.code}.` };
     return { ...each, next: next + cautionOf(each, diagnoses, situation) };
   });

@@ -171,7 +171,7 @@ Deno.test("health: a member that may have the last copy is not offered for remov
   for (const n3 of [{ ready: false }, lacking("b", "recovering")]) {
     const view = viewWith({ n4: null, n3, n1: { peers: { n3: { up: n3.ready !== false } } } });
     const findings = findingsOf(view, ASKER);
-    doesNotMatch(findings.map(({ next }) => next).join(), /admin remove|Mend the network/);
+    doesNotMatch(findings.map(({ next }) => next).join(), /admin remove|Fix the network/);
     match(risksOf(view, ASKER, removal)[0], /can destroy .* only on n4 and n3/);
   }
 });

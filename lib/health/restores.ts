@@ -211,7 +211,7 @@ export function mismatchStep(name: string, named: readonly NodeId[], { view }: S
   const waiting = [...view.members].filter(([, report]) => report?.recovery.restoring === name);
   if (!waiting.some(([, report]) => report?.recovery.otherSide)) {
     return named.length === 0 ? "" : sentences(
-      `Wait a moment, as ${clauseAbout(named, "has")} the name already. If it lasts, mend the`,
+      `Wait a moment, as ${clauseAbout(named, "has")} the name already. If it lasts, fix the`,
       "network, URL or certificate that the logs name. If they name none, the snapshots are from",
       `both sides of an earlier restore. ${oneSideStep(name)}`,
     );

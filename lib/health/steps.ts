@@ -31,7 +31,7 @@ function renew(code: WarningCode): Step {
 }
 
 function fixFirst(nodes: readonly NodeId[]): string {
-  return `First mend ${listed(nodes)}: see ` +
+  return `First fix ${listed(nodes)}: see ` +
     `${wordFor(nodes.length, "its finding", "their findings")}.`;
 }
 
@@ -287,7 +287,7 @@ export const STEPS = {
     `Correct the URL of ${listed(nodes)} (its entry in --peers, or --url), its --host, its ` +
     "certificate or the firewall.",
   "cut-off": () =>
-    "Mend the network between them, or the URL, secret or certificate that their logs name. " +
+    "Fix the network between them, or the URL, secret or certificate that their logs name. " +
     "Replace no disk, and remove no node.",
   "copies-refused": raiseLimit,
   "keys-at-limit": raiseLimit,

@@ -58,10 +58,10 @@ class Operator {
       let [finding] = findings;
       if (finding === undefined) return;
       for (const { code } of findings) this.met.add(code);
-      const first = idsIn(/^First mend ([^:]*)/.exec(finding.next)?.[1] ?? "");
+      const first = idsIn(/^First fix ([^:]*)/.exec(finding.next)?.[1] ?? "");
       if (first.length > 0) {
         finding = findings.find(({ nodes, next }) =>
-          !/^(First mend|As for)/.test(next) && first.some((id) => nodes.includes(id))
+          !/^(First fix|As for)/.test(next) && first.some((id) => nodes.includes(id))
         );
         assert.ok(finding, `no finding says how to repair ${first}: ${JSON.stringify(findings)}`);
       }
@@ -74,7 +74,7 @@ class Operator {
     const { site } = this;
     if (/^Wait\b/.test(next)) return;
     if (/^Start .* again/.test(next)) this.start(idsIn(next.split(" again")[0]), next);
-    else if (/^Mend the network/.test(next)) site.end("partition");
+    else if (/^Fix the network/.test(next)) site.end("partition");
     else if (/^Restart .* higher --keys-max/.test(next)) site.end("key-limit", idsIn(next));
     else if (/^Start more nodes/.test(next)) site.fault({ kind: "join", node: "s1" });
     else if (/accept-loss/.test(next)) this.bringBack(next);

@@ -127,7 +127,7 @@ export class ChangeLog {
         return this.begin(
           "recovery",
           `recovery has begun, as ${RECOVERY_CAUSES[observation.cause]}: the node copies its ` +
-            "keys from peers, and counts for no read of them until then",
+            "keys from peers, and reads do not use its disk for them until then",
         );
       case "caught-up": {
         const lacking = this.node.replica.recovery.neverComplete?.length ?? 0;
@@ -175,10 +175,11 @@ export class ChangeLog {
       if (uptimeMs > UNCONFIRMED_MS) {
         this.begin("outdated", `${replica.diskSuspicion}. ${SUSPECT_DISK_ADVICE}`);
       }
-    } else if (status === "settled") this.end("unconfirmed", "the disk counts for reads");
-    else if (status === "unconfirmed" && uptimeMs > UNCONFIRMED_MS) {
+    } else if (status === "settled") {
+      this.end("unconfirmed", "the disk is confirmed, and reads use it");
+    } else if (status === "unconfirmed" && uptimeMs > UNCONFIRMED_MS) {
       const peers = waitingFor.join(", ");
-      this.begin("unconfirmed", `the disk counts for no read yet: the node waits for ${peers}`);
+      this.begin("unconfirmed", `reads do not use the disk yet: the node waits for ${peers}`);
     }
     const [crowded] = siblingWarnings(this.node.config, replica.stats().crowdedKeys, true);
     if (crowded !== undefined) {

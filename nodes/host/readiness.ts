@@ -73,7 +73,7 @@ export class Readiness {
   get quorum(): Unready | null {
     const { replica, reachability } = this.node;
     const { status, waitingFor } = replica.recovery;
-    const waits = `the node's disk counts for no read yet: it waits for ${waitingFor.join(", ")}`;
+    const waits = `reads do not use the node's disk yet: it waits for ${waitingFor.join(", ")}`;
     const peers = this.peersToCall;
     const why = this.plain ??
       because(

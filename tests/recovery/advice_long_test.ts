@@ -240,7 +240,7 @@ stories(
       await it.stop("n3");
       await it.start("n4", { ...NO_REPAIR, "timeout-ms": 1_000, url: it.url("n4") });
     },
-    ["transfer-stalled n4", /^First mend n3/, () => {}],
+    ["transfer-stalled n4", /^First fix n3/, () => {}],
     ["down n3", /^Start n3 again/, (it) => it.start("n3")],
   ],
 );

@@ -49,7 +49,9 @@ export class RequestWords {
     if (silence !== null) return [{ text: `${label} ${silence}.`, at }];
     if (!record?.isHeard) {
       const tried = this.timeline.requests.forwardsOf(operation.id);
-      const how = tried.length === 0 ? "" : `, which passed it on to ${listed(tried)} in vain`;
+      const how = tried.length === 0
+        ? ""
+        : `, which passed it on to ${listed(tried)} without success`;
       return [{
         text: `${label} ${outcome === "ok" ? "succeeded" : "failed"} at ${node}${how}.`,
         at,
