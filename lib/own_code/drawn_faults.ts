@@ -55,8 +55,8 @@ interface ProcessAnchor extends Pick<RequestAnchor, "index" | "members"> {
 export type Draw<At = RequestAnchor | ProcessAnchor> = (anchor: At) => AnchoredFault[];
 
 /**
- * The default kinds of faults: those that destroy no copy and that `heal()` can end. Changes of
- * membership are left to the user's program.
+ * The default kinds of faults: those that destroy no copy. `heal()` ends them, except for a clock's
+ * jump, which stays. Changes of membership are left to the user's program.
  */
 export const HARMLESS_KINDS: readonly FaultKind[] = FAULT_KINDS.filter((kind) =>
   !FAULTS[kind].destroys && FAULTS[kind].group !== "membership" &&

@@ -3,7 +3,7 @@
  * promise of `docs/guarantees.md`, and comes with a *proof*: a scripted scenario that exposes it.
  * The bugs were not chosen by what the fuzzer finds, and the fuzzer never sees their proofs.
  */
-import { HELD_OUT } from "./bugs_apart.ts";
+import { PLANTED_BLIND } from "./bugs_apart.ts";
 import { type Bug, down, failing, lags, REAPING, SLOPPY, wiped } from "./proofs.ts";
 
 const REQUESTS: readonly Bug[] = [{
@@ -239,5 +239,12 @@ const VERSIONS: readonly Bug[] = [{
   faults: [down("n3", 400, 500)],
 }];
 
-export const PLANTED: readonly Bug[] = [REQUESTS, RECOVERY, MEMBERSHIP, REPAIR, VERSIONS, HELD_OUT]
+export const PLANTED: readonly Bug[] = [
+  REQUESTS,
+  RECOVERY,
+  MEMBERSHIP,
+  REPAIR,
+  VERSIONS,
+  PLANTED_BLIND,
+]
   .flat();

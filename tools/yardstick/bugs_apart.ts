@@ -1,5 +1,5 @@
-// The held-out bugs. A language model that had not seen the fuzzer's generator planted them, and
-// they were not used to tune the fuzzer.
+// Ten of the yardstick's bugs, which a language model planted without seeing the fuzzer's generator.
+// The fuzzer is tuned on them too, so they are no independent test of it.
 import { type Bug, down, failing, lags, REAPING, SLOPPY, wiped } from "./proofs.ts";
 
 const REQUESTS: readonly Bug[] = [{
@@ -128,4 +128,5 @@ const VERSIONS: readonly Bug[] = [{
   faults: [],
 }];
 
-export const HELD_OUT: readonly Bug[] = [REQUESTS, RECOVERY, MEMBERSHIP, REPAIR, VERSIONS].flat();
+export const PLANTED_BLIND: readonly Bug[] = [REQUESTS, RECOVERY, MEMBERSHIP, REPAIR, VERSIONS]
+  .flat();
