@@ -6,15 +6,16 @@ import { siteFiles } from "./static_page.ts";
 
 Deno.test("site: reports in folders of the same name are all published", () =>
   withDirectory(async (directory) => {
-    for (const folder of ["a/x", "b/x", "b/y", "b-x"]) {
+    for (const folder of ["a/x", "b/x", "b/y", "b-x", "index.html"]) {
       await Deno.mkdir(join(directory, folder), { recursive: true });
       await Deno.writeTextFile(join(directory, folder, REPORT), folder);
     }
     assert.deepEqual(Object.fromEntries(await reportsBelow(directory)), {
       "a-x": "a/x",
-      "b-x": "b/x",
+      "b-x": "b-x",
+      "b-x-2": "b/x",
+      "index.html-2": "index.html",
       "y": "b/y",
-      "b-x-2": "b-x",
     });
   }));
 
