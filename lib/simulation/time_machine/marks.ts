@@ -37,7 +37,7 @@ export const MARK_KINDS = [
    * or ends the refill of its disk has this mark too.
    */
   "repair",
-  /** A node begins to join or to leave. */
+  /** A node begins to join, to join again or to leave. A removal is marked as a `fault`. */
   "change",
 ] as const;
 export type MarkKind = typeof MARK_KINDS[number];
@@ -162,7 +162,7 @@ function markOfNote(note: RecordedNote): Mark[] {
     if (fault === null || text !== faultSentence(fault)) return [];
     return [{
       at,
-      kind: fault.kind === "join" || fault.kind === "leave" ? "change" : "fault",
+      kind: ["join", "return", "leave"].includes(fault.kind) ? "change" : "fault",
       text,
       node: "node" in fault ? fault.node : null,
       operations: [],

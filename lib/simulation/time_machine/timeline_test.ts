@@ -91,3 +91,20 @@ Deno.test("timeline: every message has the step that sent it, and steps have the
   );
   assert.ok(stale.length > 0, "reads with R = W = 1 are sometimes stale");
 });
+
+Deno.test("timeline: a removal is marked as a fault, and the node's return as a change", () => {
+  const scenario = editable(parseScenario({
+    config: { gossipIntervalMs: 200 },
+    workload: { clients: 1, operations: 60, keys: 2, think: "100" },
+    faults: [
+      { kind: "remove", atMs: 200, node: "n2" },
+      { kind: "return", atMs: 4_000, node: "n2", rebuilt: true },
+    ],
+  }));
+  const marks = finished(Timeline.start(scenario, OPTIONS)).marks
+    .filter(({ kind }) => kind === "fault" || kind === "change");
+  assert.deepEqual(marks.map(({ at, kind }) => [at, kind]), [
+    [200_000, "fault"],
+    [4_000_000, "change"],
+  ]);
+});
