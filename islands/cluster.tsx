@@ -49,7 +49,7 @@ export default function ClusterPage(props: ClusterPageProps) {
   const api = useMemo(() => new ClusterApi(props.cluster.id), []);
   const model = useMemo(() => {
     const load = new LoadModel(api, props.runs, presetLoadOf(props.cluster)?.fields);
-    const keys = new KeysModel(api, props.keys);
+    const keys = new KeysModel(api, props.keys, props.cluster.config);
     return new ClusterModel(props.cluster, api, load, keys, props.change);
   }, []);
   useEffect(() => {

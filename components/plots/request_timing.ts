@@ -23,6 +23,7 @@ export interface RequestTiming {
   readonly method: string;
   readonly key: string;
   readonly coordinator: string;
+  /** The request's R or W. A coordinator may wait for more answers, for example because of PW. */
   readonly needed: number;
   /** When the client got its result or its error. */
   readonly servedMs: number;
@@ -44,22 +45,22 @@ export function timingOf(event: Extract<ProtocolEvent, { type: "request" }>): Re
 
 /**
  * Returns the timing of a request from the reply that its client got. The reply was sent when the
- * last needed replica had answered, so the other replicas are still pending.
+ * last of the answered replicas had answered, and the other replicas are still pending.
  */
 export function timingOfReply(
   reply: {
     readonly method: string;
     readonly key: string;
     readonly coordinator: string;
+    readonly needed: number;
     readonly replicas: readonly ReplicaTrace[];
   },
 ): RequestTiming {
-  const { method, key, coordinator, replicas } = reply;
+  const { method, key, coordinator, needed, replicas } = reply;
   const answered = replicas.flatMap((trace) =>
     trace.outcome === "answered" && trace.answeredUs !== undefined ? [trace.answeredUs] : []
   );
   const servedMs = Math.max(0, ...answered) / 1000;
-  const needed = answered.length;
   return makeTiming({ method, key, coordinator, needed, servedMs, outcome: "ok" }, replicas);
 }
 
@@ -113,20 +114,25 @@ function noteOf(
   return toMs > servedMs ? `${role}, ${at}, after the client` : `${role}, ${at}`;
 }
 
+/** Names a request's quorum, as in "W = 2". */
+export function describeQuorum(request: Pick<RequestTiming, "method" | "needed">): string {
+  return `${request.method === "get" ? "R" : "W"} = ${request.needed}`;
+}
+
 /**
- * Summarises a request, as in "2 needed, client answered at 2.10 ms". After an error other than a
+ * Summarises a request, as in "W = 2, client answered at 2.10 ms". After an error other than a
  * lost range, it also says how many replicas had answered.
  */
-export function describeAnswer(
-  { needed, servedMs, outcome, replicaTimings }: RequestTiming,
-): string {
+export function describeAnswer(timing: RequestTiming): string {
+  const { servedMs, outcome, replicaTimings } = timing;
+  const quorum = describeQuorum(timing);
   const at = formatMs(servedMs);
-  if (outcome === "ok" || outcome === "absent") return `${needed} needed, client answered at ${at}`;
+  if (outcome === "ok" || outcome === "absent") return `${quorum}, client answered at ${at}`;
   if (outcome === "range-lost") return `no value in a lost range: error at ${at}`;
   const inTime = replicaTimings.filter(({ outcome, toMs }) =>
     outcome === "answered" && toMs !== null && toMs <= servedMs
   );
-  return `${needed} needed, ${inTime.length} answered: error at ${at}`;
+  return `${quorum}, ${inTime.length} answered: error at ${at}`;
 }
 
 /** Returns round tick values for an axis from 0 to `end`, with at most `stepsMax` intervals. */

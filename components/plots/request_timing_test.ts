@@ -40,7 +40,7 @@ Deno.test("bars show late replicas, fallbacks, and failures with their reason", 
 Deno.test("a refused request is not drawn as an answered one", () => {
   assert.equal(
     describeAnswer(timingOf(requestEvent())),
-    "2 needed, client answered at 2.10 ms",
+    "R = 2, client answered at 2.10 ms",
   );
   const refused = requestEvent({
     outcome: "quorum-not-met",
@@ -59,7 +59,7 @@ Deno.test("a refused request is not drawn as an answered one", () => {
   });
   assert.equal(
     describeAnswer(timingOf(refused)),
-    "2 needed, 1 answered: error at 9.00 ms",
+    "R = 2, 1 answered: error at 9.00 ms",
   );
 });
 
@@ -68,6 +68,7 @@ Deno.test("a client's answer shows the request as far as it is known", () => {
     method: "put",
     key: "k",
     coordinator: "n1",
+    needed: 2,
     replicas: [
       { node: "n1", primary: true, outcome: "answered", sentUs: 0, answeredUs: 400 },
       { node: "n2", primary: true, outcome: "answered", sentUs: 0, answeredUs: 2_500 },

@@ -116,7 +116,7 @@ function Plan({ model, plan }: ModelProps & { readonly plan: ChangePlan }) {
           <>
             <strong>{plural(rangesTouched(plan), "partition")}</strong>{" "}
             {wordFor(rangesTouched(plan), "changes an owner", "change owners")}{" "}
-            ({plural(plan.moves.length, "copy", "copies")} to add or drop), about{" "}
+            ({plural(plan.moves.length, "copy", "copies")} to move, add or drop), about{" "}
             <strong>{formatBytes(plan.bytes)}</strong> of data. {describeSource(plan)}
           </>
         )}

@@ -23,7 +23,7 @@ function modelOf(initial: ClusterDetail, answer: (url: string) => Response) {
     requests.push(`${init?.method ?? "GET"} ${url}`);
     return Promise.resolve(answer(url));
   });
-  const keys = new KeysModel(api, { key: "", outcome: null });
+  const keys = new KeysModel(api, { key: "", outcome: null }, { r: 2, w: 2 });
   return { model: new ClusterModel(initial, api, new LoadModel(api, []), keys), requests };
 }
 

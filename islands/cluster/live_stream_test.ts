@@ -49,7 +49,7 @@ function pageOf() {
       : Response.json(server.cluster);
     return Promise.resolve(answer);
   });
-  const keys = new KeysModel(api, { key: "k", outcome: null });
+  const keys = new KeysModel(api, { key: "k", outcome: null }, { r: 2, w: 2 });
   const model = new ClusterModel(clusterDetail(), api, new LoadModel(api, []), keys);
   const open = () => {
     const stream = new FakeStream();

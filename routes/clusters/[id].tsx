@@ -10,7 +10,7 @@ export const handler = define.handlers({
     const key = query.get("key") ?? "";
     const asked = query.get("op") === "get" && key !== "";
     const outcome = asked ? await getForPage(registered, key, query) : null;
-    return clusterView(ctx, registered, { keys: { key, outcome } });
+    return clusterView(ctx, registered, { keys: { key, outcome, r: query.get("r") ?? "" } });
   },
 });
 

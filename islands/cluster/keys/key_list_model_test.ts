@@ -15,7 +15,7 @@ function listOf(answer: (query: URLSearchParams) => object | Promise<object>) {
     const body = await answer(query);
     return Response.json(body, { status: "keys" in body ? 200 : 503 });
   });
-  const keys = new KeysModel(api, { key: "", outcome: null });
+  const keys = new KeysModel(api, { key: "", outcome: null }, { r: 2, w: 2 });
   return { keys, list: keys.list, asked };
 }
 

@@ -5,6 +5,7 @@
  */
 import { batch, signal } from "@preact/signals";
 import type { ReplicaTrace } from "../../../lib/dynamo/types/client_messages.ts";
+import type { ClusterConfig } from "../../../lib/dynamo/types/config.ts";
 import type {
   Problem,
   ProtocolEvent,
@@ -56,7 +57,12 @@ type Method = "get" | "put" | "delete";
 export interface KeysStart {
   readonly key: string;
   readonly outcome: KeyRequestResult | null;
+  /** The R or W with which the request of `outcome` was sent, as the form had it. */
+  readonly r?: string;
+  readonly w?: string;
 }
+
+type Quorums = Pick<ClusterConfig, "r" | "w">;
 
 export class KeysModel {
   readonly key = signal("");
@@ -82,15 +88,27 @@ export class KeysModel {
   /** True if copies of keys may have moved or been lost since the last request. */
   readonly isOutdated = signal(false);
   readonly #api: ClusterApi;
+  readonly #defaults: Quorums;
   #awaited: { readonly method: Method; readonly key: string } | null = null;
 
-  constructor(api: ClusterApi, start: KeysStart) {
+  constructor(api: ClusterApi, start: KeysStart, defaults: Quorums) {
     this.#api = api;
+    this.#defaults = defaults;
     this.key.value = start.key;
-    if (start.outcome !== null) this.#applyResult(start.outcome);
+    this.r.value = start.r ?? "";
+    this.w.value = start.w ?? "";
+    if (start.outcome !== null) this.#applyResult(start.outcome, this.#quorums());
   }
 
-  #applyResult(outcome: KeyRequestResult): void {
+  /** Returns the R and W that a request would have if it were sent at this moment. */
+  #quorums(): Quorums {
+    return {
+      r: optionalNumber(this.r.value) ?? this.#defaults.r,
+      w: optionalNumber(this.w.value) ?? this.#defaults.w,
+    };
+  }
+
+  #applyResult(outcome: KeyRequestResult, { r, w }: Quorums): void {
     this.outcome.value = outcome;
     if (outcome.kind === "problem") {
       // The timing on show belongs to an earlier request, unless the event stream has already
@@ -107,7 +125,8 @@ export class KeysModel {
     // that already.
     const known = this.timing.value !== null && this.#awaited === null;
     if (coordinator !== null && replicas !== undefined && replicas.length > 0 && !known) {
-      this.timing.value = timingOfReply({ method, key, coordinator, replicas });
+      const needed = method === "get" ? r : w;
+      this.timing.value = timingOfReply({ method, key, coordinator, needed, replicas });
     }
   }
 
@@ -135,10 +154,11 @@ export class KeysModel {
   async get(): Promise<void> {
     const key = this.key.value;
     if (!this.#begin("get", key)) return;
+    const quorums = this.#quorums();
     const answer = await this.#api.get(key, this.#readOptions());
     batch(() => {
       this.busy.value = null;
-      this.#applyResult(getResult(key, answer));
+      this.#applyResult(getResult(key, answer), quorums);
     });
   }
 
@@ -184,6 +204,7 @@ export class KeysModel {
   ): Promise<void> {
     const key = this.key.value;
     if (!this.#begin(method, key)) return;
+    const quorums = this.#quorums();
     const options = {
       node: this.node.value || undefined,
       w: optionalNumber(this.w.value),
@@ -196,7 +217,7 @@ export class KeysModel {
       this.busy.value = null;
       this.list.noteWrite(key);
       if (answer.ok) this.#noteWritten(method, value, held, answer.value);
-      this.#applyResult(writeResult(method, answer));
+      this.#applyResult(writeResult(method, answer), quorums);
     });
   }
 

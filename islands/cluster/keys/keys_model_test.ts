@@ -23,7 +23,7 @@ function keysOf(answers: (request: SentRequest) => Response) {
     requests.push(request);
     return Promise.resolve(answers(request));
   });
-  return { keys: new KeysModel(api, { key: "", outcome: null }), requests };
+  return { keys: new KeysModel(api, { key: "", outcome: null }, { r: 2, w: 2 }), requests };
 }
 
 function sibling(value: string, counter: number): SiblingView {
@@ -154,10 +154,26 @@ Deno.test("a refusal does not stay beside the replicas of the request before it"
 
 Deno.test("a server that does not answer is reported as a problem", async () => {
   const api = new ClusterApi("a", () => Promise.reject(new TypeError("failed to fetch")));
-  const keys = new KeysModel(api, { key: "k", outcome: null });
+  const keys = new KeysModel(api, { key: "k", outcome: null }, { r: 2, w: 2 });
   await keys.get();
   assert.ok(keys.outcome.value?.kind === "problem");
   assert.match(keys.outcome.value.problem.title, /did not answer/);
+});
+
+Deno.test("a write's timing has its W, even if more replicas answered before the client", async () => {
+  const replicas = [
+    { node: "n1", primary: true, outcome: "answered", sentUs: 0, answeredUs: 150_000 },
+    { node: "n2", primary: true, outcome: "answered", sentUs: 0, answeredUs: 800 },
+    { node: "n3", primary: true, outcome: "answered", sentUs: 0, answeredUs: 900 },
+  ];
+  const envelope = { key: "k", context: "C", coordinator: "n1", acks: [], hints: [], replicas };
+  const { keys } = keysOf(() => Response.json(envelope));
+  keys.key.value = "k";
+  await keys.put();
+  assert.equal(keys.timing.value?.needed, 2);
+  keys.w.value = "1";
+  await keys.put();
+  assert.equal(keys.timing.value?.needed, 1);
 });
 
 Deno.test("the page's own request gets its timing, whether answer or event comes first", async () => {

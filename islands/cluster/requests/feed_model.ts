@@ -3,6 +3,7 @@
  * and updates the page in batches, because a loaded cluster emits thousands of events a second and
  * a page shows dozens.
  */
+import { describeQuorum } from "../../../components/plots/request_timing.ts";
 import { signal } from "@preact/signals";
 import { DEPRECATED_EVENTS } from "../../../lib/deprecated_names.ts";
 import { describeDownCause } from "../../../lib/dynamo/gossip/down_cause.ts";
@@ -365,13 +366,13 @@ function describeRequest(
 ): { kind: FeedKind; text: string } {
   const answered = event.replicas.filter((replica) => replica.outcome === "answered");
   const took = formatMs(event.tookUs / 1000);
+  const quorum = describeQuorum(event);
   const nodes = answered.map((replica) => replica.node).join(", ");
   switch (event.outcome) {
     case "ok":
       return {
         kind: "request",
-        text:
-          `${event.method} ${event.key}: ok in ${took}, ${event.needed} needed, ${nodes} answered`,
+        text: `${event.method} ${event.key}: ok in ${took}, ${quorum}, ${nodes} answered`,
       };
     case "absent":
       return { kind: "request", text: `${event.method} ${event.key}: no such key, ${took}` };
@@ -384,7 +385,7 @@ function describeRequest(
       return {
         kind: "trouble",
         text:
-          `${event.method} ${event.key}: ${event.outcome} after ${took}, ${event.needed} needed, ${answered.length} answered`,
+          `${event.method} ${event.key}: ${event.outcome} after ${took}, ${quorum}, ${answered.length} answered`,
       };
   }
 }

@@ -12,7 +12,7 @@ Deno.test("every kind of event becomes a sentence", () => {
     [
       { ...request, method: "put", outcome: "ok", replicas: [replica] },
       "request",
-      /put k: ok in 1\.50 ms, 1 needed, n2 answered/,
+      /put k: ok in 1\.50 ms, W = 1, n2 answered/,
     ],
     [
       { ...request, method: "get", outcome: "absent", replicas: [replica] },
@@ -22,7 +22,7 @@ Deno.test("every kind of event becomes a sentence", () => {
     [
       { ...request, method: "put", outcome: "quorum-not-met", replicas: [] },
       "trouble",
-      /quorum-not-met after 1\.50 ms, 1 needed, 0 answered/,
+      /quorum-not-met after 1\.50 ms, W = 1, 0 answered/,
     ],
     [{ ...from, type: "forward", key: "k", to: "n3" }, "routing", /forwarded k to n3/],
     [{ ...from, type: "read-repair", key: "k", to: "n3" }, "repair", /sent n3 the newer k/],

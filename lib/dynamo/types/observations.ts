@@ -18,6 +18,7 @@ export type Observation =
      * more.
      */
     readonly tookUs: number;
+    /** The request's R or W. With PR or PW, the coordinator may wait for more answers. */
     readonly needed: number;
     /** All replicas, those that answered after the client was served too. */
     readonly replicas: readonly ReplicaTrace[];

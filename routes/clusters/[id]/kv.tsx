@@ -19,7 +19,8 @@ export const handler = postOnly(async (ctx: RouteContext) => {
   }
   const outcome = await writeForPage(registered, key, form);
   const status = outcome.kind === "problem" ? outcome.problem.status : 200;
-  return clusterView(ctx, registered, { keys: { key, outcome }, status });
+  const keys = { key, outcome, w: form.get("w") ?? "" };
+  return clusterView(ctx, registered, { keys, status });
 });
 
 export default define.page<typeof handler>(ClusterView);
