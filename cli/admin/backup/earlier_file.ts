@@ -39,6 +39,8 @@ export interface Origin extends ImportTarget {
 export interface Reason {
   /** The reason in words, as the rest of a sentence that begins "the earlier FILE". */
   readonly text: string;
+  /** What to do with a file that must not be imported entirely, as the rest of "that file". */
+  readonly advice?: string;
   /**
    * The earlier file's head and the time of its data. Set only if importing that file would change
    * a key.
@@ -120,8 +122,10 @@ async function reasonToKeep(
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     // A file without a head line may be a compressed or damaged export of unknown age. It is kept
-    // only if the cluster has ever been restored. A damaged file with a head line is always kept.
-    if (earlier.head === null && !wasRestoredSince(0, origin.members)) return null;
+    // only if the cluster has ever been restored, or may lack keys. A damaged file with a head line
+    // is always kept.
+    const mayHaveLostData = origin.mayLackKeys || wasRestoredSince(0, origin.members);
+    if (earlier.head === null && !mayHaveLostData) return null;
     return { text: `cannot be compared with this export (${error.message})` };
   }
 }
@@ -135,9 +139,12 @@ function reasonFromDifferences(
   const isRestored = wasRestoredSince(head.reapingEra, origin.members);
   if (!isRestored && !wasRolledBack(found, head, end, origin)) {
     if (!origin.mayLackKeys || found.absent === 0) return null;
-    // No import is offered, because some of these keys may have been deleted on purpose.
     const keys = plural(found.absent, "key");
-    return { text: `has ${keys} that this export lacks, perhaps through damage or a missing disk` };
+    return {
+      text: `has ${keys} that this export lacks, perhaps through damage or a missing disk`,
+      advice: "may also have keys that were deleted on purpose, so import only the keys that you " +
+        "miss, with --key or --prefix",
+    };
   }
   const lacking = found.older + found.absent + found.unrelated;
   const isComplete = end.store === undefined && end.unreachable.length === 0 &&
@@ -187,11 +194,12 @@ function wasRolledBack(found: Differences, head: Head, end: End, origin: Origin)
 function keptReport(
   out: string,
   file: string,
-  { text, importable, revived }: Reason,
+  { text, advice, importable, revived }: Reason,
   origin: Origin,
 ): EarlierReport {
   const forward = importable && rollForward(file, importable, origin);
   const warnings = [`the earlier ${out} ${text}, and is kept as ${file}`];
+  if (advice !== undefined) warnings.push(`that file ${advice}`);
   if (forward !== undefined) warnings.push(`that file ${forward.advice}`);
   if (revived !== undefined) {
     const keys = plural(revived.keys, "older key");

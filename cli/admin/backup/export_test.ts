@@ -2,6 +2,7 @@
 import { deepEqual, equal, match, notEqual, ok, rejects } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { findMembers } from "../../../cluster/client/members.ts";
 import { withDirectory } from "../../../tests/support/live_cluster.ts";
 import type { Access } from "../access.ts";
@@ -215,6 +216,13 @@ Deno.test("export: a key that damage or a missing disk may explain keeps the ear
     // The file that the export has just written lacks the key too, so nothing more is kept.
     const again = await exported(out, { damaged, flags: { json: true, partial: true } });
     equal(JSON.parse(again.stdout).kept, undefined);
+
+    await Deno.writeTextFile(out, earlier);
+    match((await exported(out, { damaged, flags: { partial: true } })).stderr, /with --key/);
+    // A compressed file cannot be compared, so it may have the only copy of the key too.
+    await Deno.writeFile(out, gzipSync(earlier));
+    const { stdout } = await exported(out, { damaged, flags: { json: true, partial: true } });
+    equal(gunzipSync(await Deno.readFile(JSON.parse(stdout).kept.file)).toString(), earlier);
   }));
 
 Deno.test("export: a file is private, and is synced before and after it gets its name", () =>
