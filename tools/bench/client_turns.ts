@@ -89,10 +89,11 @@ async function compare(
 const [ours, theirs = ours]: [Side, Side?] = JSON.parse(process.argv[2] as string);
 const batches = await libraryCaller(ours, true);
 const other = await libraryCaller(theirs, false);
-for (const caller of [batches, other]) {
+// Each cluster gets the keys once, because a second put would give every key a sibling.
+for (const caller of ours === theirs ? [batches] : [batches, other]) {
   for (let i = 0; i < KEYS; i++) await caller.put(`k${i}`);
-  await measure(caller, "put", 64, WARM_UP);
 }
+for (const caller of [batches, other]) await measure(caller, "put", 64, WARM_UP);
 await compare("operations a second, multiplex over single calls", [batches, other], 64, "rate");
 await compare("operations a second, multiplex over single calls", [batches, other], 1, "rate");
 // This comparison comes last, because it warms up only the nodes of this checkout.
