@@ -9,7 +9,14 @@ Deno.test("link: one that unpacks to too much says so, and one that is cut says 
   await assert.rejects(readLinkedQuestion(huge), /more than 10 MiB/);
   const small = await linkQuestion({ note: "small" });
   assert.deepEqual(await readLinkedQuestion(small), { note: "small" });
-  await assert.rejects(readLinkedQuestion(small.slice(0, -4)), /incomplete/);
+  await assert.rejects(readLinkedQuestion(small.slice(0, -12)), /incomplete/);
+  // A cut that removes only the end marker of the compressed data may leave the whole question.
+  for (let length = "#question=".length; length < small.length; length++) {
+    await readLinkedQuestion(small.slice(0, length)).then(
+      (question) => assert.deepEqual(question, { note: "small" }),
+      (error) => assert.match(error.message, /incomplete/),
+    );
+  }
 });
 
 Deno.test("link: none is made that could not be opened", async () => {
