@@ -20,7 +20,8 @@ const WORD = /"[^"\n]*"|(?:\d+[-/.]\d+[-/.]\d+ (?=\d+:))?\S+(?: [([][mnuµ]?s[)\
 
 /**
  * Returns the text with Unix line ends, and without a byte order mark or Ctrl-Z. Unlike
- * `plainText`, it changes no character that a key may contain.
+ * `plainText`, it changes no character that a key may contain. Throws {@link LineError} if the text
+ * has a NUL character, as binary files do.
  */
 export function unixText(text: string): string {
   if (text.includes("\0")) {

@@ -384,8 +384,9 @@ export class PeerContacts implements Handshake {
   }
 
   /**
-   * Logs that a peer cannot be reached, once for each cause. A single late answer is not logged:
-   * the peer must be believed down, refuse calls, or keep failing.
+   * Logs that a peer cannot be reached, once for each cause until it is reached again. A single
+   * late answer is not logged: the peer must be believed down, refuse calls, or keep failing. Nor
+   * is a peer logged that may still be starting.
    */
   private logFailure(peer: NodeId): void {
     const contact = this.contactOf(peer);

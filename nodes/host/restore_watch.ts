@@ -96,8 +96,8 @@ export class RestoreWatch {
   }
 
   /**
-   * Records that the node was rolled back: its peers have shown that it started on an older copy of
-   * its disk.
+   * Called when peers have shown that the node started on an older copy of its disk. If the node
+   * has `--restored`, this notes the time, for the warning that the restore's name was used before.
    */
   onRolledBack(): void {
     if (this.node.boot.restored !== undefined) this.reusedAtMs = Date.now();

@@ -59,7 +59,7 @@ export const ELASTICITY = defineExperiment({
     slow: `requests over ${SLOW_MS} ms, %`,
     failed: "requests failed or refused, %",
     moving: "time with transfers, hours",
-    joinHours: "mean time of a join, hours of the day",
+    joinHours: "mean duration of a join, hours of the day",
     fewest: "fewest members",
     most: "most machines",
     changes: "decisions to change the size",
@@ -69,7 +69,7 @@ export const ELASTICITY = defineExperiment({
     acknowledged: "acknowledged writes",
     lost: "acknowledged writes lost",
     missingCopies: "copies of cold keys that an owner lacked at some time",
-    joinShare: "mean time of a join in all runs with these keys and this day, % of the day",
+    joinShare: "mean duration of a join in all runs with these keys and this day, % of the day",
     meanSlow:
       `mean of the policy's runs with these keys and this day: requests over ${SLOW_MS} ms, %`,
   },
@@ -97,14 +97,14 @@ export const ELASTICITY = defineExperiment({
     yLabel: `requests over ${SLOW_MS} ms, %`,
   }, {
     name: "joins",
-    title: "Slow requests against the time of a join",
+    title: "Slow requests against the duration of a join",
     from: "rows",
     mark: "line",
     x: "joinShare",
     y: "meanSlow",
     label: ({ keys, dayMs }) => `${keys} keys\nday of ${Number(dayMs) / 1_000} s`,
     color: "policy",
-    xLabel: "time of a join, % of the day",
+    xLabel: "duration of a join, % of the day",
     yLabel: `requests over ${SLOW_MS} ms, %`,
   }],
   validate({ nodesMin, nodesMax, peak, capacity, target }) {
@@ -331,7 +331,7 @@ function joins(rows: readonly Row[]): SummaryPart {
   );
   const keysPerDay = (row: Row) => numberIn(row, "keys") / numberIn(row, "dayMs");
   return {
-    title: "The time of a join against the length of the day",
+    title: "The duration of a join against the length of the day",
     text:
       "More keys or a shorter day make a join take more of the day. A join's time includes waiting for other joins and for the failed node. These runs show where scaling stops working, so no check limits their slow requests.",
     rows: firsts.toSorted((a, b) => keysPerDay(a) - keysPerDay(b)).map((like) => ({
