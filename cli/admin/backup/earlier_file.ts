@@ -10,7 +10,7 @@
  * like a key whose write a restore has undone. So a difference counts only if there was a restore
  * since the earlier export, or if reaping cannot explain the difference. The second rule finds
  * restores that left no mark, as when `--restored` was forgotten. An absent key also counts while
- * the cluster is known to lack data, because the earlier file may then hold its only copy.
+ * the export may lack data, because the earlier file may then hold its only copy.
  */
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { versioning } from "../../../lib/dynamo/versions/versions.ts";
@@ -31,7 +31,10 @@ import {
 export interface Origin extends ImportTarget {
   /** The minimum time for which the cluster keeps a tombstone. Absent in the export of a store. */
   readonly graceMs?: number;
-  /** True if records are damaged or ranges are in doubt, so that keys may be gone without a delete. */
+  /**
+   * True if the export may lack keys that nobody has deleted: records are damaged or lost, ranges
+   * are unreadable or in doubt, or W members were not read completely.
+   */
   readonly mayLackKeys?: boolean;
 }
 
@@ -141,7 +144,7 @@ function reasonFromDifferences(
     if (!origin.mayLackKeys || found.absent === 0) return null;
     const keys = plural(found.absent, "key");
     return {
-      text: `has ${keys} that this export lacks, perhaps through damage or a missing disk`,
+      text: `has ${keys} that this export lacks, perhaps because they are damaged or out of reach`,
       advice: "may also have keys that were deleted on purpose, so import only the keys that you " +
         "miss, with --key or --prefix",
     };

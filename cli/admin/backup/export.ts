@@ -96,7 +96,8 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
     const firstEra = Math.max(...reached.map(({ status }) => status.reapingEra ?? 0));
     const mixed = wasRestoredSince(firstEra, statuses) ? [RESTORED_MEANWHILE] : [];
     const graceMs = Math.min(...statuses.map(({ config }) => config.tombstoneGraceMs));
-    const mayLackKeys = lossy.length > 0 || reader.damaged.length > 0;
+    const hasGaps = reader.damaged.length > 0 || reader.gaps.length > 0;
+    const mayLackKeys = hasGaps || lossy.length > 0 || missed.length >= config.w;
     return {
       gaps: { unreachable, ...lacking },
       warnings: [replaced, doubts, lossy, mixed, missed, missed.length > 0 ? [certain] : []].flat(),

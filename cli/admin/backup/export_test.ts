@@ -53,6 +53,8 @@ interface Case {
   readonly hasSecret?: boolean;
   /** The records that n1 cannot read. */
   readonly damaged?: readonly { position: string; key: string }[];
+  /** The parts of the ring that are complete on n1. By default, the whole ring is. */
+  readonly complete?: readonly { start: string; end: string }[];
   /** Produces the answer to every status request after the first. */
   readonly later?: (status: object) => Promise<object>;
 }
@@ -60,9 +62,10 @@ interface Case {
 /** Exports a cluster of which only n1 answers. */
 async function exported(out: string, given: Case = {}) {
   const { ids = ["n1"], ready = true, claimed = false, hasSecret = true } = given;
-  using members = new ScriptedMembers(({ id }) =>
-    id === "n1" ? { records: [record("1")], damaged: given.damaged ?? [] } : { failure: DOWN }
-  );
+  const { damaged = [], complete } = given;
+  // The reader waits a while for a gap to close, and only answers advance the scripted clock.
+  const page = { records: [record("1")], damaged, ...complete && { complete, ms: 300 } };
+  using members = new ScriptedMembers(({ id }) => id === "n1" ? page : { failure: DOWN });
   const status = {
     id: "n1",
     cluster: "c",
@@ -211,6 +214,9 @@ Deno.test("export: a key that damage or a missing disk may explain keeps the ear
     const damaged = [{ position: record("2").position, key: "2" }];
     equal(await keptBy({}), undefined);
     equal(await keptBy({ damaged }), earlier);
+    // With W=2, a write may be on only the two members that are down.
+    equal(await keptBy({ ids: ["n1", "n2"] }), undefined);
+    equal(await keptBy({ ids: ["n1", "n2", "n3"] }), earlier);
     equal(await keptBy(reporting({ warningCodes: ["record-lost"] })), earlier);
     equal(await keptBy(reporting({ recovery: { doubtful: { ranges: 1 } } })), earlier);
     // The file that the export has just written lacks the key too, so nothing more is kept.
@@ -219,10 +225,23 @@ Deno.test("export: a key that damage or a missing disk may explain keeps the ear
 
     await Deno.writeTextFile(out, earlier);
     match((await exported(out, { damaged, flags: { partial: true } })).stderr, /with --key/);
-    // A compressed file cannot be compared, so it may have the only copy of the key too.
-    await Deno.writeFile(out, gzipSync(earlier));
-    const { stdout } = await exported(out, { damaged, flags: { json: true, partial: true } });
-    equal(gunzipSync(await Deno.readFile(JSON.parse(stdout).kept.file)).toString(), earlier);
+  }));
+
+Deno.test("export: a compressed file is kept whenever the new export may lack keys", () =>
+  withDirectory(async (directory) => {
+    const out = `${directory}/file`;
+    const earlier = gzipSync("an export");
+    const keptBy = async (given: Case) => {
+      await Deno.writeFile(out, earlier);
+      const { stdout } = await exported(out, { ...given, flags: { json: true, partial: true } });
+      const { kept } = JSON.parse(stdout);
+      return kept && gunzipSync(await Deno.readFile(kept.file)).toString();
+    };
+    equal(await keptBy({}), undefined);
+    equal(await keptBy({ damaged: [{ position: record("2").position, key: "2" }] }), "an export");
+    const lowerRanges = [{ start: record("0").position, end: record("2").position }];
+    equal(await keptBy({ complete: lowerRanges }), "an export");
+    equal(await keptBy({ ids: ["n1", "n2", "n3"] }), "an export");
   }));
 
 Deno.test("export: a file is private, and is synced before and after it gets its name", () =>
