@@ -120,6 +120,19 @@ export function describeQuorum(request: Pick<RequestTiming, "method" | "needed">
 }
 
 /**
+ * Says how many replicas answered a request that failed. R or W answers can be too few: PR and PW
+ * count only owners, for example.
+ */
+export function describeShortfall(
+  { needed, outcome }: Pick<RequestTiming, "needed" | "outcome">,
+  answered: number,
+): string {
+  return outcome === "quorum-not-met" && answered >= needed
+    ? `${answered} answered, but too few of the answers counted`
+    : `${answered} answered`;
+}
+
+/**
  * Summarises a request, as in "W = 2, client answered at 2.10 ms". After an error other than a
  * lost range, it also says how many replicas had answered.
  */
@@ -132,7 +145,7 @@ export function describeAnswer(timing: RequestTiming): string {
   const inTime = replicaTimings.filter(({ outcome, toMs }) =>
     outcome === "answered" && toMs !== null && toMs <= servedMs
   );
-  return `${quorum}, ${inTime.length} answered: error at ${at}`;
+  return `${quorum}, ${describeShortfall(timing, inTime.length)}: error at ${at}`;
 }
 
 /** Returns round tick values for an axis from 0 to `end`, with at most `stepsMax` intervals. */

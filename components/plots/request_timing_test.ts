@@ -61,6 +61,10 @@ Deno.test("a refused request is not drawn as an answered one", () => {
     describeAnswer(timingOf(refused)),
     "R = 2, 1 answered: error at 9.00 ms",
   );
+  assert.equal(
+    describeAnswer(timingOf({ ...refused, needed: 1 })),
+    "R = 1, 1 answered, but too few of the answers counted: error at 9.00 ms",
+  );
 });
 
 Deno.test("a client's answer shows the request as far as it is known", () => {

@@ -3,7 +3,7 @@
  * and updates the page in batches, because a loaded cluster emits thousands of events a second and
  * a page shows dozens.
  */
-import { describeQuorum } from "../../../components/plots/request_timing.ts";
+import { describeQuorum, describeShortfall } from "../../../components/plots/request_timing.ts";
 import { signal } from "@preact/signals";
 import { DEPRECATED_EVENTS } from "../../../lib/deprecated_names.ts";
 import { describeDownCause } from "../../../lib/dynamo/gossip/down_cause.ts";
@@ -381,11 +381,12 @@ function describeRequest(
         kind: "trouble",
         text: `${event.method} ${event.key}: no value found in a lost range, ${took}`,
       };
-    default:
+    default: {
+      const answers = `${quorum}, ${describeShortfall(event, answered.length)}`;
       return {
         kind: "trouble",
-        text:
-          `${event.method} ${event.key}: ${event.outcome} after ${took}, ${quorum}, ${answered.length} answered`,
+        text: `${event.method} ${event.key}: ${event.outcome} after ${took}, ${answers}`,
       };
+    }
   }
 }

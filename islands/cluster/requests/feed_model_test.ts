@@ -24,6 +24,11 @@ Deno.test("every kind of event becomes a sentence", () => {
       "trouble",
       /quorum-not-met after 1\.50 ms, W = 1, 0 answered/,
     ],
+    [
+      { ...request, method: "put", outcome: "quorum-not-met", replicas: [replica] },
+      "trouble",
+      /W = 1, 1 answered, but too few of the answers counted/,
+    ],
     [{ ...from, type: "forward", key: "k", to: "n3" }, "routing", /forwarded k to n3/],
     [{ ...from, type: "read-repair", key: "k", to: "n3" }, "repair", /sent n3 the newer k/],
     [{ ...from, type: "silent", key: "k", peer: "n3" }, "trouble", /skipped n3 for k: no answer/],
