@@ -27,6 +27,8 @@ import {
   rollForward,
 } from "./roll_forward.ts";
 
+const UNREAD_CAUSE = "perhaps through damage, missing disks or members that are down";
+
 /** The cluster or store that was exported, in its state at the end of the export. */
 export interface Origin extends ImportTarget {
   /** The minimum time for which the cluster keeps a tombstone. Absent in the export of a store. */
@@ -144,7 +146,7 @@ function reasonFromDifferences(
     if (!origin.mayLackKeys || found.absent === 0) return null;
     const keys = plural(found.absent, "key");
     return {
-      text: `has ${keys} that this export lacks, perhaps because they are damaged or out of reach`,
+      text: `has ${keys} that this export lacks, ${UNREAD_CAUSE}`,
       advice: "may also have keys that were deleted on purpose, so import only the keys that you " +
         "miss, with --key or --prefix",
     };
@@ -158,10 +160,9 @@ function reasonFromDifferences(
   if (lacking + revived === 0) return null;
   const changedKeys = plural(lacking + revived, "key");
   const changes = `has writes or deletes of ${changedKeys} that this export lacks`;
+  const cause = origin.mayLackKeys ? UNREAD_CAUSE : "as if older disks had been put back";
   return {
-    text: isRestored
-      ? `is from before a restore, ${changes}`
-      : `${changes}, as if older disks had been put back`,
+    text: isRestored ? `is from before a restore, ${changes}` : `${changes}, ${cause}`,
     ...lacking > 0 && { importable: { head, madeAt: timeOf(head, end) } },
     ...revived > 0 && { revived: { keys: revived, example: found.revivedExample as string } },
   };

@@ -225,6 +225,19 @@ Deno.test("export: a key that damage or a missing disk may explain keeps the ear
 
     await Deno.writeTextFile(out, earlier);
     match((await exported(out, { damaged, flags: { partial: true } })).stderr, /with --key/);
+
+    // No reaping explains why a recent file has more keys, but members that are down do.
+    const recent = new ExportText();
+    const recentHead = recent.head({ ...head, startedAt: new Date().toISOString() });
+    await Deno.writeTextFile(
+      out,
+      recentHead + recent.records([record("1"), record("2")]) + recent.end(),
+    );
+    const { stderr } = await exported(out, {
+      ids: ["n1", "n2", "n3"],
+      later: (status) => Promise.resolve({ ...status, config: { tombstoneGraceMs: 86_400_000 } }),
+    });
+    match(stderr, /writes or deletes of 1 key that this export lacks, perhaps through/);
   }));
 
 Deno.test("export: a compressed file is kept whenever the new export may lack keys", () =>
