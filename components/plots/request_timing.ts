@@ -134,7 +134,7 @@ export function describeShortfall(
 
 /**
  * Summarises a request, as in "W = 2, client answered at 2.10 ms". After an error other than a
- * lost range, it also says how many replicas had answered.
+ * lost range, it also says how many replicas answered, even if they did so after the error.
  */
 export function describeAnswer(timing: RequestTiming): string {
   const { servedMs, outcome, replicaTimings } = timing;
@@ -142,10 +142,8 @@ export function describeAnswer(timing: RequestTiming): string {
   const at = formatMs(servedMs);
   if (outcome === "ok" || outcome === "absent") return `${quorum}, client answered at ${at}`;
   if (outcome === "range-lost") return `no value in a lost range: error at ${at}`;
-  const inTime = replicaTimings.filter(({ outcome, toMs }) =>
-    outcome === "answered" && toMs !== null && toMs <= servedMs
-  );
-  return `${quorum}, ${describeShortfall(timing, inTime.length)}: error at ${at}`;
+  const answered = replicaTimings.filter((replica) => replica.outcome === "answered");
+  return `${quorum}, ${describeShortfall(timing, answered.length)}: error at ${at}`;
 }
 
 /** Returns round tick values for an axis from 0 to `end`, with at most `stepsMax` intervals. */

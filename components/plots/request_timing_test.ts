@@ -65,6 +65,12 @@ Deno.test("a refused request is not drawn as an answered one", () => {
     describeAnswer(timingOf({ ...refused, needed: 1 })),
     "R = 1, 1 answered, but too few of the answers counted: error at 9.00 ms",
   );
+  // A request fails at once if too few owners are up for PR. R is not to blame, although the error
+  // comes before the answers.
+  assert.equal(
+    describeAnswer(timingOf({ ...refused, needed: 1, tookUs: 100 })),
+    "R = 1, 1 answered, but too few of the answers counted: error at 100 µs",
+  );
 });
 
 Deno.test("a client's answer shows the request as far as it is known", () => {
