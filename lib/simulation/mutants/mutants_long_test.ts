@@ -31,7 +31,7 @@ const LIKELY_SEEDS: Readonly<Record<string, number>> = {
   "budget-starves-quorum": 58,
   "doubt-forgotten": 40,
   "copy-goes-with-hint": 27,
-  "listing-without-tombstones": 51,
+  "listing-without-tombstones": 239,
   "listing-past-short-answer": 61,
   "eras-pass-a-loss": 25,
   "forward-carried-out-twice": 150,
