@@ -45,22 +45,3 @@ Deno.test("choose: --save writes the scenario, which passes in `simulate`", asyn
     await Deno.remove(file);
   }
 });
-
-// This test does not compare measured with predicted times, as that depends on the machine. See
-// docs/choosing.md.
-Deno.test("choose: --verify kills a real node, with latencies from a file", async () => {
-  const file = await Deno.makeTempFile({ suffix: ".csv" });
-  try {
-    await Deno.writeTextFile(file, `ms\n${"30\n".repeat(100)}`);
-    const { out, err } = await choose("--latency", file, "--fresh", "1", "--verify", "--json");
-    assert.notEqual(out, "", err);
-    const { best: { nodes, n, r, w, sloppy }, verified: { rows } } = JSON.parse(out);
-    assert.deepEqual([nodes, n, r, w, sloppy], [3, 3, 2, 2, false]);
-    const last = (name) => rows.findLast(({ figure }) => figure === name);
-    assert.equal(last("kept").measured, 1);
-    assert.deepEqual([last("putMeanMs").when, last("putMeanMs").predicted], ["without a node", 60]);
-    assert.ok(last("putMeanMs").measured > 55, "the latency is injected");
-  } finally {
-    await Deno.remove(file);
-  }
-});

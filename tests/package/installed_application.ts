@@ -25,13 +25,17 @@ const LIBRARIES = [
   "jest-environment-jsdom@29.7.0",
   "vitest@3.2.7",
 ];
-const WITH_LIBRARIES = ["globals", "answers", "shop", "sockets", "classic_bugs", "mocks"];
+/** The test files that run on the simulated clock and network alone. */
+const SIMULATED = ["globals", "answers", "shop", "classic_bugs"];
+/** The test files that use libraries, and may also open real sockets. */
+const WITH_SOCKETS = ["sockets", "mocks"];
 /**
  * These test files depend on a runtime's internals, so they run on the oldest supported Node.js and
  * on the newest.
  */
 const PROBES = ["socket_probes", "work_probes", "races", "exits", "exit_codes", "process_events"];
 const DENO = ["-A", "--no-config", "--no-check", "--node-modules-dir=manual"];
+const DENO_TEST = [Deno.execPath(), "test", ...DENO];
 
 /**
  * Installs this tag of npm's package `node`, without its install script, and returns the path of
@@ -60,10 +64,10 @@ async function installNode(folder: string, tag: string): Promise<string> {
 }
 
 /**
- * Runs the application's tests. The application is a nested project inside the user's, and resolves
- * the package from there.
+ * Installs the application, and returns functions that run programs in it. The application is a
+ * nested project inside the user's, and resolves the package from there.
  */
-export async function testsApplication(t: Deno.TestContext, user: Installed): Promise<void> {
+async function installApplication(t: Deno.TestContext, user: Installed) {
   const cwd = join(user.cwd, "application");
   const write = (name: string, text: string) => Deno.writeTextFileSync(join(cwd, name), text);
   await Deno.mkdir(cwd);
@@ -97,21 +101,32 @@ export async function testsApplication(t: Deno.TestContext, user: Installed): Pr
       );
     }
   };
+  return { cwd, write, passes, passAll };
+}
 
-  await passAll("Node.js", WITH_LIBRARIES, "node", "--test");
+/** Runs those of the application's tests that use real sockets or real time. */
+export async function testsRuntimes(t: Deno.TestContext, user: Installed): Promise<void> {
+  const { cwd, passes, passAll } = await installApplication(t, user);
+  await passAll("Node.js", WITH_SOCKETS, "node", "--test");
   for (const tag of ["20", "latest"]) {
     const node = await installNode(join(cwd, `node-${tag}`), tag);
     await passAll(`Node.js ${(await passes(node, "--version")).trim()}`, PROBES, node, "--test");
   }
-  const denoTest = [Deno.execPath(), "test", ...DENO];
-  const inDeno = [...WITH_LIBRARIES, ...PROBES, "deno_serve"];
-  await passAll("Deno", inDeno, ...denoTest, "--preload=./preload.mjs");
+  const inDeno = [...WITH_SOCKETS, ...PROBES, "deno_serve"];
+  await passAll("Deno", inDeno, ...DENO_TEST, "--preload=./preload.mjs");
+}
+
+/** Runs those of the application's tests that only simulate, under each test runner. */
+export async function testsSimulations(t: Deno.TestContext, user: Installed): Promise<void> {
+  const { cwd, write, passes, passAll } = await installApplication(t, user);
+  await passAll("Node.js", SIMULATED, "node", "--test");
+  await passAll("Deno", SIMULATED, ...DENO_TEST, "--preload=./preload.mjs");
   await t.step("the manual's test for Deno passes, and finds a wrong confirmation", async () => {
     const [{ code }] = await examplesOf("testing.md", "ts");
     write("votes_test.ts", code);
-    await passes(...denoTest, "votes_test.ts");
+    await passes(...DENO_TEST, "votes_test.ts");
     write("votes_test.ts", code.replace("503", "201"));
-    await assert.rejects(passes(...denoTest, "votes_test.ts"), /vote is lost\n\nSeed \d+ fails/);
+    await assert.rejects(passes(...DENO_TEST, "votes_test.ts"), /vote is lost\n\nSeed \d+ fails/);
   });
   await t.step("a run that hangs prints its seed", async () => {
     write(

@@ -125,6 +125,12 @@ export async function install(
   return { cwd, files, warnings, start, dynamo: (...args) => succeeded(start(...args)) };
 }
 
+/** Gives the user's project a `deno.json` that cannot work. The package must not depend on it. */
+export function breakDenoConfig({ cwd }: Installed): Promise<void> {
+  const config = { imports: { "node:path": "./missing.ts" }, nodeModulesDir: "auto" };
+  return Deno.writeTextFile(join(cwd, "deno.json"), JSON.stringify(config));
+}
+
 /** Returns a hash that changes when anything in the folder is added, removed or written. */
 export function fingerprintOf(folder: string): string {
   const hash = createHash("sha256").update(`${Deno.statSync(folder).mtime?.getTime()}`);

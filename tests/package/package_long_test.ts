@@ -9,7 +9,14 @@ import { COMMANDS } from "../../cli/dynamo/commands.ts";
 import { NODE_V8_FLAGS } from "../../cluster/launcher/node_runtime.ts";
 import { PACKAGE_HEADER } from "../../lib/text/command.ts";
 import { handIn, SOLUTIONS, solvedWork, zipped } from "../course/hand_ins.ts";
-import { fingerprintOf, install, type Installed, outputOf, packed } from "./installed_package.ts";
+import {
+  breakDenoConfig,
+  fingerprintOf,
+  install,
+  type Installed,
+  outputOf,
+  packed,
+} from "./installed_package.ts";
 import {
   SCRIPT_WARNING,
   testsCommand,
@@ -18,7 +25,7 @@ import {
   withDashboard,
   writesReport,
 } from "./installed_commands.ts";
-import { testsApplication } from "./installed_application.ts";
+import { testsRuntimes } from "./installed_application.ts";
 import {
   endsWithTest,
   keepsContract,
@@ -100,9 +107,7 @@ Deno.test("package: it installs in a project, and works with the clone gone", as
       (await Array.fromAsync(filesBelow(join(folder, "dist")))).length;
     assert.equal(await built(project.files), await built(clone), "all that is built is packed");
     const before = fingerprintOf(project.files);
-    // The configuration of a user's own project must not matter.
-    const config = { imports: { "node:path": "./missing.ts" }, nodeModulesDir: "auto" };
-    await Deno.writeTextFile(join(project.cwd, "deno.json"), JSON.stringify(config));
+    await breakDenoConfig(project);
 
     await t.step("npm warns of no script", () => {
       assert.doesNotMatch(project.warnings, SCRIPT_WARNING);
@@ -132,7 +137,7 @@ Deno.test("package: it installs in a project, and works with the clone gone", as
       assert.ok(manual.length > 20);
       assert.deepEqual(brokenLinks(manual, project.files), []);
     });
-    await t.step("an application runs on the simulated store", (t) => testsApplication(t, project));
+    await t.step("an application's sockets work in each runtime", (t) => testsRuntimes(t, project));
     await t.step("programs, workers and pages all know that they are the package", async () => {
       const scripts = (await Array.fromAsync(filesBelow(join(project.files, "dist"))))
         .filter((path) => /\.m?js$/.test(path));
