@@ -101,7 +101,10 @@ export async function keepIfNeeded(
   const others = isFromBeforeRestore ? await adviceOnKeptFiles(path, origin) : [];
   if (reason === undefined) {
     const overtaken = `another export has written ${out} meanwhile, and this one replaces it`;
-    return { warnings: isOvertaken ? [overtaken] : others };
+    if (isOvertaken) return { warnings: [overtaken] };
+    const unchecked = `the earlier ${out} could not be read as an export, so it is replaced ` +
+      "without a check for keys that only it has";
+    return { warnings: head === undefined ? [unchecked, ...others] : others };
   }
   const report = keptReport(out, await keepFile(path), reason, origin);
   return { ...report, warnings: [...report.warnings, ...others] };

@@ -257,6 +257,19 @@ Deno.test("export: a compressed file is kept whenever the new export may lack ke
     equal(await keptBy({ ids: ["n1", "n2", "n3"] }), "an export");
   }));
 
+Deno.test("export: it warns when it replaces a file that it cannot compare", () =>
+  withDirectory(async (directory) => {
+    const out = `${directory}/file`;
+    const isWarned = async () =>
+      /could not be read as an export/.test((await exported(out)).stderr);
+    equal(await isWarned(), false, "no file");
+    equal(await isWarned(), false, "an export");
+    await Deno.writeTextFile(out, "");
+    equal(await isWarned(), false, "an empty file");
+    await Deno.writeFile(out, gzipSync("an export"));
+    equal(await isWarned(), true, "a compressed file");
+  }));
+
 Deno.test("export: a file is private, and is synced before and after it gets its name", () =>
   withDirectory(async (directory) => {
     using _seen = capturing();
