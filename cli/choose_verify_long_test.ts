@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
 import { runOwn } from "../tests/support/programs.ts";
 
-const choose = (...args) => runOwn("cli/choose.ts", args);
-
 // This test does not compare measured with predicted times, as that depends on the machine. See
 // docs/choosing.md.
 Deno.test("choose: --verify kills a real node, with latencies from a file", async () => {
   const file = await Deno.makeTempFile({ suffix: ".csv" });
   try {
     await Deno.writeTextFile(file, `ms\n${"30\n".repeat(100)}`);
-    const { out, err } = await choose("--latency", file, "--fresh", "1", "--verify", "--json");
+    const flags = ["--latency", file, "--fresh", "1", "--verify", "--json"];
+    const { out, err } = await runOwn("cli/choose.ts", flags);
     assert.notEqual(out, "", err);
     const { best: { nodes, n, r, w, sloppy }, verified: { rows } } = JSON.parse(out);
     assert.deepEqual([nodes, n, r, w, sloppy], [3, 3, 2, 2, false]);

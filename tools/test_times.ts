@@ -26,9 +26,11 @@ export function slowestLines(times: readonly BatchTime[], wallMs: number): strin
   const cpuMs = times.every(({ cpuMs }) => cpuMs !== null)
     ? times.reduce((sum, { cpuMs }) => sum + (cpuMs ?? 0), 0)
     : null;
-  const rowOf = (time: BatchTime): string[] => {
-    return [formatSeconds(time.wallMs), formatCpu(time.cpuMs), nameOf(time.batch)];
-  };
+  const rowOf = (time: BatchTime): string[] => [
+    formatSeconds(time.wallMs),
+    formatCpu(time.cpuMs),
+    nameOf(time.batch),
+  ];
   return tableLines([
     ["wall", "CPU", "the slowest batches"],
     ...slowest.map(rowOf),

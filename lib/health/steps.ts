@@ -55,8 +55,8 @@ const merge: Step = ([id], situation) =>
   `${situation.admin("export --partial --out second.jsonl", id)}. Stop all its nodes, and ` +
   "keep their directories. Start each on the member's own disk or on an empty one, with the " +
   `other cluster's ${JOIN_FLAGS}. Once they are ready, run ` +
-  `${situation.admin("import --in second.jsonl", id)}. To keep both clusters, give this one ` +
-  "other ports.";
+  `${situation.admin("import --in second.jsonl", id)}. ` +
+  "To keep both clusters, give this one other ports.";
 
 const startAgain: Step = (nodes, situation) => {
   const { view: { ranges, members }, asker: { config: { r, w } } } = situation;
@@ -169,7 +169,7 @@ function mergeOutdated(nodes: readonly NodeId[], situation: Situation, choice: s
       const out = path ? `${id}-${path.split(/[/\\]/).at(-1)}.jsonl` : `${id}.jsonl`;
       const where = path ? `on ${id}` : `(FILE is the file that the warning of ${id} names)`;
       return `${storeExport(out, path)} ${where} and ` +
-        `${situation.admin(`import ${choice} --in ${quoted(out)}`)}`;
+        situation.admin(`import ${choice} --in ${quoted(out)}`);
     });
   }).join(", then ");
 }
@@ -190,7 +190,7 @@ const bringDisksBack: Step = onceAllServe((_, situation) => {
   const isLate = lacksSnapshots(situation);
   const awaited = isLate ? [] : awaitedMembers(situation);
   const merging = `${storeExport("disk.jsonl")} (FILE is the store in it) and ` +
-    `${situation.admin("import --in disk.jsonl")}`;
+    situation.admin("import --in disk.jsonl");
   const outdated = [...new Set(situation.warnings(["outdated-store"]).map(([id]) => id))];
   // An outdated store is older than the disk that a doubt waits for. It is better than nothing only
   // for a lost range.
@@ -205,8 +205,8 @@ const bringDisksBack: Step = onceAllServe((_, situation) => {
       `${situation.admin("import --only-lost --in FILE")}.`,
     "In lost ranges, older data can bring back keys that were deleted since.",
   ) +
-    `\nLast, ${situation.admin("accept-loss")} gives up for good the writes that are still ` +
-    "missing.";
+    `\nLast, ${situation.admin("accept-loss")} ` +
+    "gives up for good the writes that are still missing.";
   if (awaited.length === 0) {
     return `Merge each missing disk that you can read, with ${merging}. ${rest}`;
   }
@@ -258,8 +258,7 @@ export const STEPS = {
     "node, as that ends the data, until " +
     `${situation.admin("export --partial --out rescued.jsonl")} has saved the keys, and you ` +
     `have a copy of the secret. Then start ${oneByOne(nodes)} on an empty directory. Once ` +
-    `all members are ready, run ${situation.admin("import --in rescued.jsonl")}, and status ` +
-    "again.",
+    `all members are ready, run ${situation.admin("import --in rescued.jsonl")}, and status again.`,
   "claimed": merge,
   "other-cluster": merge,
   "displaced": merge,
@@ -310,8 +309,7 @@ export const STEPS = {
   "restore-name-used": reuseStep,
   "record-lost": (_, situation) =>
     `Put or delete those keys, or run ${situation.admin("import --key KEY --in FILE")} with ` +
-    "your last export, which lacks their later changes. The warning and the log name the " +
-    "keys.",
+    "your last export, which lacks their later changes. The warning and the log name the keys.",
   "record-unreadable": onceAllServe(repairRecords),
   "outdated-store": (nodes, situation) =>
     (situation.losses.lost.starts.length > 0
@@ -330,8 +328,8 @@ export const STEPS = {
     situation.asker.config.antiEntropyIntervalMs === 0
       ? `Run ${situation.admin("export --out all.jsonl")} and ` +
         `${situation.admin("import --in all.jsonl")}.`
-      : `Run ${situation.admin("repair")}. If it falls behind again, look at its disk and its ` +
-        "network."
+      : `Run ${situation.admin("repair")}. ` +
+        "If it falls behind again, look at its disk and its network."
   ),
   "single-copy": (_, situation) =>
     "N cannot change. For three copies, keep clients away, and save the keys with " +

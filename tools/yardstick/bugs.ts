@@ -246,5 +246,4 @@ export const PLANTED: readonly Bug[] = [
   REPAIR,
   VERSIONS,
   PLANTED_BLIND,
-]
-  .flat();
+].flat();

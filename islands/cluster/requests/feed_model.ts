@@ -3,8 +3,8 @@
  * and updates the page in batches, because a loaded cluster emits thousands of events a second and
  * a page shows dozens.
  */
-import { describeQuorum, describeShortfall } from "../../../components/plots/request_timing.ts";
 import { signal } from "@preact/signals";
+import { describeQuorum, describeShortfall } from "../../../components/plots/request_timing.ts";
 import { DEPRECATED_EVENTS } from "../../../lib/deprecated_names.ts";
 import { describeDownCause } from "../../../lib/dynamo/gossip/down_cause.ts";
 import type { ProtocolEvent } from "../../../contract/api.ts";
