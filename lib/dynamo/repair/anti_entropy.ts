@@ -1,10 +1,11 @@
 /**
- * Anti-entropy repairs what hints and reads have missed: replicas compare Merkle trees in the
- * background, and exchange the records that differ (SOSP 2007, section 4.7).
+ * Anti-entropy repairs what hinted handoff and read repair have missed: replicas compare Merkle
+ * trees in the background, and exchange the records that differ (SOSP 2007, section 4.7). One
+ * comparison with one peer is an *exchange*.
  *
- * A node runs one exchange at a time, and skips its turn while the disk is busy (section 6.5).
- * `exchange_turns.ts` picks the peer, and `exchange.ts` decides what to ask next. This file sends
- * those requests, repairs the keys, and answers the exchanges that peers have begun.
+ * A node runs one exchange of its own at a time, and skips the periodic one while its disk is busy
+ * (section 6.5). `exchange_turns.ts` picks the peer, and `exchange.ts` decides what to ask next.
+ * This file sends the requests, repairs the keys, and answers the exchanges that peers have begun.
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -23,11 +24,13 @@ import { MerkleTree, NOTHING, type TreeHash } from "./merkle.ts";
 
 export class AntiEntropy {
   private readonly scans: LeafScans;
+  /** The id of the exchange that this node is running; null if there is none. */
   private exchange: number | null = null;
   readonly turns: ExchangeTurns;
-  /** Paused by an operator. */
+  /** True while an operator has paused the periodic exchanges and the scrub. */
   paused = false;
   readonly orders: ExchangeOrders;
+  /** For each peer, the report of the last exchange that this node ran with that peer. */
   private readonly last = new Map<NodeId, ExchangeReport>();
 
   constructor(private readonly node: NodeContext) {
@@ -57,7 +60,7 @@ export class AntiEntropy {
     }
   }
 
-  /** Begins an exchange with the next co-owner, if the time is right. */
+  /** Continues pending work on the trees and orders, and begins a periodic exchange if it can. */
   onTick(): void {
     const { node } = this;
     node.trees.resume(node.out);
@@ -70,7 +73,7 @@ export class AntiEntropy {
     node.deadlines.add(at, { kind: "anti-entropy" });
   }
 
-  /** Reads the next range again, so that damage is found before a client needs the record. */
+  /** Rereads the next owned range from the disk, to find damage before a client meets it. */
   onScrubTick(): void {
     const { node } = this;
     if (!this.paused && !node.disk.isBusy(node.out.now)) node.trees.scrub(node.out);
@@ -85,8 +88,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Begins an exchange with the peer, over all shared ranges or those in `only`. Returns its id, or
-   * null if another exchange is under way or the trees are not ready.
+   * Begins an exchange with the peer, over all shared ranges or only the shared ranges in `only`.
+   * Returns the exchange's id, or null if another exchange is running or the trees are not ready.
    */
   begin(peer: NodeId, only: readonly number[] | null = null): number | null {
     const { node } = this;
@@ -123,7 +126,7 @@ export class AntiEntropy {
     this.ask(conversation, exchange, { method: "tree.roots", grid, roots });
   }
 
-  /** The combined root of those of the given ranges that this node owns. */
+  /** Returns the xor of the given ranges' roots. Ranges that this node does not own are skipped. */
   private rootOf(grid: string, ranges: readonly number[]): TreeHash {
     return MerkleTree.rootOf(ranges.flatMap((range) => this.node.trees.tree(grid, range) ?? []));
   }
@@ -136,13 +139,13 @@ export class AntiEntropy {
     switch (reply.status) {
       case "roots":
         exchange.onRoots(reply.differing);
-        // Ranges that the peer does not own, in its own view, cannot be called equal.
+        // The peer lacks a tree for each `unknown` range, so the range counts as a failure.
         exchange.keysFailed += reply.unknown.length;
         break;
       case "tree": {
         const tree = this.node.trees.tree(exchange.grid, exchange.currentRange);
         if (tree !== undefined) exchange.onChildren(reply.children, tree);
-        // A range that this node has given up meanwhile cannot be called equal.
+        // This node no longer has the range's tree, so the range counts as a failure.
         else exchange.keysFailed++;
         break;
       }
@@ -169,7 +172,7 @@ export class AntiEntropy {
     this.proceed(conversation, exchange);
   }
 
-  /** A call to the peer has failed, which ends the exchange. */
+  /** Ends the exchange after a call to the peer has failed or timed out. */
   onFailed(exchange: Exchange): void {
     this.end(exchange);
   }
@@ -197,14 +200,17 @@ export class AntiEntropy {
     }
   }
 
-  /** All shared ranges were compared. */
+  /** Ends an exchange that has gone through all its ranges, even if some repairs have failed. */
   private onEqual(exchange: Exchange): void {
     exchange.isCompleted = true;
     this.end(exchange);
     if (exchange.keysFailed === 0) this.visitReturned();
   }
 
-  /** Several peers may be back after a partition: compares with the next one at once. */
+  /**
+   * Begins an exchange with a peer that has come back up, without waiting for the next tick. After
+   * a network partition, several peers may be back at the same time.
+   */
   private visitReturned(): void {
     const peer = this.isTime() ? this.turns.returned() : undefined;
     if (peer !== undefined) this.begin(peer);
@@ -229,8 +235,8 @@ export class AntiEntropy {
   // Repairs ---------------------------------------------------------------------------------------
 
   /**
-   * Once both sides have listed their keys, repairs those that differ, a bounded number at a time.
-   * When none is left, takes the exchange's next step.
+   * Begins the repairs of the keys that differ, at most `antiEntropyKeysMax` at a time. When all
+   * repairs have ended, takes the exchange's next step. Does nothing while keys are being listed.
    */
   private proceed(conversation: Conversation, exchange: Exchange): void {
     if (exchange.listing !== null) return;
@@ -262,14 +268,13 @@ export class AntiEntropy {
     }
   }
 
-  /** Handles the reply to a repair's get or put. A fetched record is merged into this node's. */
+  /** Handles the peer's reply to a repair's get or put, and merges a fetched record locally. */
   onPeerRecord(repair: KeyRepair, reply: PeerReply): void {
     const { node } = this;
     if (reply.status === "stored") this.finishRepair(repair, true);
     else if (reply.status === "error" && reply.error.code === "record-damaged") {
-      // The peer's copy is damaged, so there is nothing to fetch. If this counted as a failure, two
-      // owners with damaged copies would wait for each other. But an operator must be told that the
-      // key is not repaired yet. The peer replaces its copy meanwhile, so `admin repair` looks again.
+      // The peer's copy is damaged, and the peer replaces that copy by itself. Only an operator's
+      // exchange counts the key as failed, which makes `admin repair` compare once more.
       this.finishRepair(repair, !this.orders.has(repair.exchange));
     } else if (
       reply.status !== "record" ||
@@ -289,12 +294,12 @@ export class AntiEntropy {
     }
   }
 
-  /** The merged record is stored here: it is sent to the peer if the peer had less. */
+  /** Continues a repair after the local merge: sends the result to the peer if its copy differs. */
   onMerged(id: number, merged: StoredRecord["siblings"], theirs: StoredRecord["siblings"]): void {
     const conversation = this.node.conversations.find(id, KeyRepair);
     if (conversation === undefined) return;
     const repair = conversation.coordinator;
-    // An empty merge means that the tombstone was reaped here, so there is nothing to send.
+    // The merge is empty if this node has just reaped the tombstone. Nothing is sent then.
     if (merged.length === 0 || sameSiblings(merged, theirs)) this.finishRepair(repair, true);
     else this.push(conversation, repair, merged);
   }
@@ -304,7 +309,7 @@ export class AntiEntropy {
     if (repair !== undefined) this.finishRepair(repair, false);
   }
 
-  /** Sends the peer a record that it did not list. */
+  /** Sends the peer this node's record of a key that the peer did not list. */
   onOwnRecord(conversation: Conversation, repair: KeyRepair, record: StoredRecord | null): void {
     if (record === null) this.finishRepair(repair, true);
     else this.push(conversation, repair, record.siblings);
@@ -424,7 +429,7 @@ export class AntiEntropy {
     if (scan !== undefined) this.abandon(scan);
   }
 
-  /** The keys cannot be listed. */
+  /** Gives up a scan of leaves: refuses the peer's request, or ends this node's own exchange. */
   private abandon({ asker }: LeafScan): void {
     if ("request" in asker) {
       this.node.out.refuse(asker.request, refusal("storage-failed", "The keys cannot be listed"));

@@ -1,4 +1,6 @@
-/** Exchanges while ranges are cut anew or move: numbers of ranges then mean others, or nothing. */
+/**
+ * Tests anti-entropy while ranges get new boundaries or owners, which invalidates range numbers.
+ */
 import assert from "node:assert/strict";
 import { afterLeave, IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { TunableConfig } from "../types/config.ts";
@@ -6,7 +8,7 @@ import type { PeerMethod, PeerReply, PeerRequest, RequestOf } from "../types/pee
 import type { StoredRecord } from "../types/records.ts";
 import { FAN_OUT } from "./merkle.ts";
 
-/** Under these the ring is cut at the tokens of its members. */
+/** With random tokens, the range boundaries change whenever a member joins or leaves. */
 const RANDOM_TOKENS = { partitioning: "random-tokens", gossipIntervalMs: 0 } as const;
 const EQUAL_PARTITIONS = { gossipIntervalMs: 0 } as const;
 const RECORD: StoredRecord = {
@@ -14,7 +16,7 @@ const RECORD: StoredRecord = {
   siblings: [{ value: "eA==", contentType: "", dot: ["a", 1], clock: [], stampUs: 0 }],
 };
 
-/** An owner of the key that has built its trees. */
+/** Returns a started owner of `KEY` whose trees are built. */
 function started(tuned: Partial<TunableConfig>): ReplicaHarness {
   const [owner = ""] = new ReplicaHarness("n1", tuned).replica.ring.primariesOfKey(KEY);
   const bench = new ReplicaHarness(owner, tuned);
@@ -24,13 +26,13 @@ function started(tuned: Partial<TunableConfig>): ReplicaHarness {
   return bench;
 }
 
-/** Another node, one that owns the key or one that does not. */
+/** Returns another node that owns `KEY` if `isOwner` is true, or else one that does not. */
 function other({ replica: { ring, self } }: ReplicaHarness, isOwner: boolean): string {
   const owners = ring.primariesOfKey(KEY);
   return IDS.find((id) => id !== self && owners.includes(id) === isOwner) as string;
 }
 
-/** Finishes its saves and scans, of a disk with one record. */
+/** Completes the node's pending saves and scans. Each scan finds the single record `RECORD`. */
 function settle(bench: ReplicaHarness): void {
   for (let round = 0; round < 10; round++) {
     for (const { id } of bench.take("save")) bench.step({ kind: "stored", id });
@@ -40,7 +42,7 @@ function settle(bench: ReplicaHarness): void {
   }
 }
 
-/** Learns that the node has left, and that its ranges have their new owners. */
+/** Tells the node that `leaving` has left, and that its ranges have their new owners. */
 function leave(bench: ReplicaHarness, leaving: string): void {
   const state = afterLeave(bench.replica, bench.replica.self, leaving, true).state();
   bench.step({
@@ -58,7 +60,7 @@ function answerTo(bench: ReplicaHarness, request: PeerRequest): PeerReply {
   return bench.one("respond").reply as PeerReply;
 }
 
-/** The only call of that kind, with its id. */
+/** Takes the node's calls, asserts that exactly one has the given method, and returns that call. */
 function asked<M extends PeerMethod>(bench: ReplicaHarness, method: M) {
   const calls = bench.take("call").filter(({ request }) => request.method === method);
   const [call, ...more] = calls;
@@ -66,7 +68,10 @@ function asked<M extends PeerMethod>(bench: ReplicaHarness, method: M) {
   return { id: call.id, request: call.request as RequestOf<M> };
 }
 
-/** Has begun an exchange about the key's range alone, and knows that the peer has another root. */
+/**
+ * Begins an exchange over the range of `KEY`, and answers that the peer's root differs. Returns the
+ * id of the `tree.children` call that follows.
+ */
 function exchanging(bench: ReplicaHarness): number {
   bench.take("call");
   bench.step({
@@ -125,7 +130,7 @@ Deno.test("anti-entropy: an exchange ends when its range moves away while keys a
   }
   const listing = asked(bench, "tree.keys");
   const scan = bench.one("scan");
-  // Its owners change while the first page is read.
+  // The node gives up the range while the first page of keys is being read.
   const { grid } = bench.replica.ring;
   leave(bench, bench.replica.self);
   assert.equal(bench.replica.ring.grid, grid);

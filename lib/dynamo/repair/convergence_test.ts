@@ -1,4 +1,4 @@
-/** Owners whose records differ, from the first hash that differs to the last record. */
+/** Tests whole exchanges between owners whose records differ, from the roots to the last repair. */
 import assert from "node:assert/strict";
 import { ReplicaCluster } from "../../../tests/core/replica_cluster.ts";
 import { IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
@@ -24,7 +24,7 @@ const CONFIG = {
 const RANGE = 0;
 const { ring } = new ReplicaHarness("n1", CONFIG).replica;
 const [OWN = "", PEER = ""] = ring.primaries(RANGE);
-/** They are so close to each other on the ring that they are listed together. */
+/** Forty keys of one range that are adjacent on the ring, so an exchange lists them together. */
 const KEYS = Array.from({ length: 4_000 }, (_, i) => `k${i}`)
   .filter((key) => ring.rangeOfKey(key) === RANGE)
   .toSorted((a, b) => compareText(positionOf(a), positionOf(b))).slice(0, 40);
@@ -37,10 +37,10 @@ const written = (actor: string, counter = 1): Siblings => [{
   stampUs: 0,
 }];
 
-/** What the two owners hold of a key; null for nothing. */
+/** For each key, the siblings that `OWN` and `PEER` hold; null if that owner has no record. */
 type Holdings = readonly (readonly [own: Siblings | null, peer: Siblings | null])[];
 
-/** Both owners, where the holdings are those of the first keys. */
+/** Returns a started cluster in which the two owners hold `holdings[i]` for `KEYS[i]`. */
 function started(holdings: Holdings, damaged: readonly string[] = []): ReplicaCluster {
   const cluster = new ReplicaCluster(CONFIG);
   holdings.forEach((held, i) => {
@@ -55,7 +55,7 @@ function started(holdings: Holdings, damaged: readonly string[] = []): ReplicaCl
   return cluster;
 }
 
-/** Compares the range with the other owner. */
+/** Runs an exchange of `RANGE` between `OWN` and `PEER`, and returns its report. */
 function compare(cluster: ReplicaCluster): ExchangeReport {
   order(cluster);
   return reportOf(cluster);
@@ -149,7 +149,7 @@ Deno.test("convergence: few records are repaired at once, and a silent peer is n
     const isRepair = method === "replica.get";
     assert.equal(unanswered, isRepair ? 2 : 1, method);
     assert.equal(own.replica.stats().antiEntropy.underWay, PEER);
-    // The calls before it were answered: their timeouts mean nothing.
+    // The earlier calls were answered, so their timeouts must not end the exchange.
     own.pass(1_900);
     assert.equal(own.replica.stats().antiEntropy.underWay, PEER);
     for (let ms = 0; ms < 10_000; ms += 100) {
@@ -217,7 +217,7 @@ Deno.test("convergence: where very many ranges are shared, the roots of groups a
   const { ring } = cluster.at("n1").replica;
   const groupOf = (key: string) => Math.floor(ring.rangeOfKey(key) / 256);
   const groups = new Set(keys.map(groupOf));
-  // What all of them have is in another group, which is not looked at.
+  // A key that all nodes hold lies in another group of ranges, which must not count as differing.
   const common = Array.from({ length: 100 }, (_, i) => `k${i}`)
     .find((key) => !groups.has(groupOf(key))) as string;
   for (const id of IDS) cluster.at(id).disk.set(common, { key: common, siblings: written("a") });
@@ -312,7 +312,7 @@ Deno.test("convergence: ranges that one of the two does not own cannot be called
 Deno.test("convergence: where the trees differ and no record does, the disk is read again", () => {
   const [a, b] = [written("a"), written("b")];
   const cluster = started([[b, a]]);
-  // The disk changes, and the tree does not.
+  // Change the record on the disk without updating the Merkle tree.
   const [key = ""] = KEYS;
   cluster.at(OWN).disk.set(key, { key, siblings: a });
   const differing = () => {

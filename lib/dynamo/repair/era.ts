@@ -1,11 +1,15 @@
 /**
- * Stamps a request with an era, so that its receiver can tell an outdated one: see `reaping.ts`.
+ * Stamps requests with an era, so that a receiver can tell when a record or a peer's disk is too
+ * old: see "Reaping tombstones" in docs/design.md.
  */
 import type { RequestOf } from "../types/peer_messages.ts";
 
 type Dated = RequestOf<"replica.put" | "boot.check">;
 
-/** `era`: that of the conversation that read the record, or for a boot check the node's own. */
+/**
+ * Returns the request with `era` added. For a put, pass the era in which the work that read the
+ * record began. For a boot check, pass the node's own era. Era 0 is left out, as the default.
+ */
 export function withEra<R extends Dated>(request: R, era = 0): R {
   return era === 0 ? request : { ...request, era };
 }

@@ -1,8 +1,9 @@
 /**
- * One comparison of Merkle trees with one peer, on the node that began it. This class decides what
- * to ask next, and `AntiEntropy` sends the requests. Each step narrows down the differences:
+ * An exchange is one comparison of Merkle trees with one peer. On the node that began the exchange,
+ * `Exchange` decides what to ask next, and `AntiEntropy` sends the requests. Each step narrows down
+ * the differences:
  *
- * 1. Compare the roots of all shared ranges. If there are many, compare groups of them first.
+ * 1. Compare the roots of all shared ranges. If there are many ranges, compare groups first.
  * 2. For each range that differs, descend its tree level by level, wherever hashes differ.
  * 3. List the keys and digests of the differing leaves, on both sides.
  * 4. Repair the keys whose digests differ, or that only one side has.
@@ -25,48 +26,55 @@ type Step =
     readonly leaves: readonly number[];
     readonly after: KeyPlace | null;
   }
-  /** The roots of these ranges. */
+  /** Compare the root of each range in a group whose combined root differs. */
   | { readonly kind: "roots"; readonly ranges: readonly number[] }
   | { readonly kind: "done" };
 
-/** The keys of one run of leaves, as both sides list them. */
+/** The keys and digests in a set of nearby leaves, as this node and the peer list them. */
 interface Listing {
   readonly leaves: readonly number[];
   readonly theirs: Map<string, TreeHash>;
   readonly own: Map<string, TreeHash>;
-  /** How many of the two sides have more pages to list. */
+  /** The number of sides (this node and the peer) that have not listed their last page yet. */
   open: number;
 }
 
 export class Exchange {
   readonly kind = "anti-entropy";
+  /** The ranges whose roots differ, and whose trees have yet to be descended. */
   ranges: number[] = [];
   rangesDiffering = 0;
   keysRepaired = 0;
+  /** The number of failed repairs, plus the ranges for which one side had no tree to compare. */
   keysFailed = 0;
   /** Keys that wait for their repair. `atPeer` is true if the peer has listed the key. */
   readonly toRepair: { readonly key: string; readonly atPeer: boolean }[] = [];
+  /** The number of key repairs that have begun and not ended. */
   repairing = 0;
   listing: Listing | null = null;
+  /** The ranges of each group, by group number. Set only until the groups' roots are compared. */
   private groups: ReadonlyMap<number, readonly number[]> | null = null;
-  /** Groups that differ. */
+  /** The ranges of each group whose combined root differs. Their own roots are yet to be sent. */
   private toCompare: (readonly number[])[] = [];
   private fruitless: readonly number[] = [];
   private range: number | null = null;
   private level = 0;
-  /** The shape of the current range's tree, known once the root's children were compared. */
+  /** The depth of the current range's tree. `onChildren` sets `depth` and `leaves`. */
   private depth = 0;
   private leaves = 0;
   /** Tree nodes at `level` that differ, and whose children have yet to be requested. */
   private frontier: number[] = [];
-  /** The nodes whose children the peer was asked for last. */
+  /** The tree nodes whose children were requested from the peer in the latest call. */
   private asked: readonly number[] = [];
-  /** Tree nodes at `level + 1` that differ. They become the next frontier, or `runs`. */
+  /**
+   * The tree nodes at `level + 1` whose hashes differ. When the level is done, inner nodes become
+   * the next `frontier`, and leaves are grouped into `runs`.
+   */
   private differing: number[] = [];
   /** Differing leaves, in groups that lie close enough together for one scan. */
   private runs: number[][] = [];
 
-  /** Every shared range has been gone through. */
+  /** True if the exchange has gone through all its ranges, even if some repairs have failed. */
   isCompleted = false;
 
   constructor(
@@ -83,13 +91,17 @@ export class Exchange {
     return this.range;
   }
 
-  /** Groups the shared ranges by number. Returns null if they are few enough to compare singly. */
+  /**
+   * Groups the shared ranges, so that one hash can be compared for each group. Range r belongs to
+   * group floor(r / `size`). Returns null if there are at most 2 × `size` ranges, which are
+   * compared one by one.
+   */
   group(shared: readonly number[], size: number): ReadonlyMap<number, readonly number[]> | null {
     if (shared.length <= 2 * size) return null;
     return this.groups = Map.groupBy(shared, (range) => Math.floor(range / size));
   }
 
-  /** The roots that differ, of groups or of ranges. */
+  /** Records which roots differ. The numbers name groups if groups were compared, else ranges. */
   onRoots(differing: readonly number[]): void {
     const { groups } = this;
     if (groups !== null) {
@@ -104,7 +116,7 @@ export class Exchange {
     this.rangesDiffering += differing.length;
   }
 
-  /** What to ask the peer for next. */
+  /** Returns the exchange's next step, which asks for the children of at most `nodesMax` nodes. */
   next(nodesMax: number): Step {
     while (true) {
       if (this.frontier.length > 0) {
@@ -140,7 +152,7 @@ export class Exchange {
     }
   }
 
-  /** Compares the peer's hashes of the children of `asked` with this node's. */
+  /** Compares the peer's child hashes with this node's, and records the children that differ. */
   onChildren(theirs: readonly (readonly TreeHash[])[], own: MerkleTree): void {
     this.depth = own.depth;
     this.leaves = own.leaves;
@@ -152,7 +164,7 @@ export class Exchange {
     });
   }
 
-  /** Another page of the listing, from either side. */
+  /** Adds a page of one side's keys. Once both lists are complete, queues the keys that differ. */
   onKeys(side: "own" | "theirs", keys: readonly KeyDigest[], isLast: boolean): void {
     if (this.listing === null) return;
     for (const [key, hash] of keys) this.listing[side].set(key, hash);
@@ -179,7 +191,11 @@ export class Exchange {
   }
 }
 
-/** One record that differs: it is fetched, merged, and sent back where the peer has less. */
+/**
+ * The repair of one key that differs. If the peer has listed the key (`atPeer`), this node fetches
+ * and merges the peer's record, and sends the result back if the peer's copy differs from it.
+ * Otherwise this node only sends its own record.
+ */
 export class KeyRepair {
   readonly kind = "key-repair";
 

@@ -1,7 +1,8 @@
 /**
- * The queue of exchanges that an operator has requested. An order compares with each co-owner in
- * turn, whenever no other exchange is under way, and is answered after the last one. Peers that are
- * down are skipped, and reported as unreachable.
+ * Queues *orders*: an operator's requests to run or pause anti-entropy. An order runs one exchange
+ * with each peer that shares one of the requested ranges, and is answered after the last exchange.
+ * A node runs one exchange at a time, so an order may have to wait. Peers that are down are
+ * skipped, and reported as unreachable.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { AntiEntropyState, ExchangeOrder, ExchangeReport } from "../types/admin.ts";
@@ -9,27 +10,27 @@ import { refusal } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { ExchangeTurns } from "./exchange_turns.ts";
 
-/** The most orders that may wait. They come from operators, so a short queue is enough. */
+/** An order for exchanges is refused if this many orders are queued. Operators send few orders. */
 const ORDERS_MAX = 16;
 
 interface Order {
   readonly request: number;
-  /** Null: every range that is shared with the peer. */
+  /** The ranges to compare, or null for all ranges that this node shares with each peer. */
   readonly ranges: readonly number[] | null;
-  /** The peers that have yet to be compared with. */
+  /** The peers whose exchange has not begun yet. */
   readonly peers: NodeId[];
   readonly exchanges: ExchangeReport[];
   readonly unreachable: NodeId[];
-  /** The id of this order's exchange that is under way. */
+  /** The id of the exchange that is running for this order; null if there is none. */
   exchange: number | null;
 }
 
-/** What carries the comparisons out: `anti_entropy.ts`. */
+/** The part of `AntiEntropy` that orders use to run their exchanges. */
 interface TreeComparison {
   paused: boolean;
   readonly turns: ExchangeTurns;
   readonly state: AntiEntropyState;
-  /** Begins a comparison and answers its id; null if it cannot begin yet. */
+  /** Begins an exchange and returns its id, or returns null if no exchange can begin yet. */
   begin(peer: NodeId, ranges: readonly number[] | null): number | null;
 }
 
@@ -55,7 +56,7 @@ export class ExchangeOrders {
       return;
     }
     if (pause !== undefined) antiEntropy.paused = pause;
-    // Dirty leaves would otherwise wait for the next tick, and differ in every repair until then.
+    // Begin to reread the dirty leaves, or they could differ in each exchange until the next tick.
     if (exchange !== null) node.trees.resume(node.out);
     const peers = exchange === null ? [] : this.coOwners(ranges);
     this.orders.push({
@@ -69,7 +70,10 @@ export class ExchangeOrders {
     this.pump();
   }
 
-  /** The ranges asked for, null for all; undefined when the request had to be refused. */
+  /**
+   * Returns the range that an order names, or null if the order is for all ranges. Refuses the
+   * request and returns undefined if the range does not exist or this node does not own it.
+   */
   private rangesOf(
     request: number,
     { range, key }: { readonly range?: number; readonly key?: string },
@@ -98,12 +102,14 @@ export class ExchangeOrders {
     return node.peers.filter((peer) => antiEntropy.turns.shared(peer, ranges).length > 0);
   }
 
-  /** Whether an operator has ordered the exchange. */
+  /** True if the running exchange with this id was ordered by an operator. */
   has(exchange: number): boolean {
     return this.orders[0]?.exchange === exchange;
   }
 
-  /** An exchange is over, an ordered one or any other. */
+  /**
+   * Handles the end of any exchange: keeps its report if it was ordered, and continues the orders.
+   */
   onOver(exchange: number, report: ExchangeReport): void {
     const [order] = this.orders;
     if (order === undefined) return;
@@ -114,7 +120,7 @@ export class ExchangeOrders {
     this.pump();
   }
 
-  /** Begins the next exchange of the first order if it can, and answers the orders that are done. */
+  /** Begins the first order's next exchange if it can, and answers the orders that are done. */
   pump(): void {
     const { node, antiEntropy } = this;
     for (let order = this.orders[0]; order !== undefined; order = this.orders[0]) {
@@ -130,7 +136,7 @@ export class ExchangeOrders {
         order.unreachable.push(peer);
       } else {
         const exchange = antiEntropy.begin(peer, order.ranges);
-        // The order waits for the end of another exchange, or for a tick at which the trees are ready.
+        // Another exchange is running, or the trees are not ready. `onOver` or a tick tries again.
         if (exchange === null) return;
         order.peers.shift();
         order.exchange = exchange;

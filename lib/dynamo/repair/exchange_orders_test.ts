@@ -1,7 +1,4 @@
-/**
- * Requested comparisons: which ranges are compared with which peers, in which order, and the
- * answer.
- */
+/** Tests the exchanges that an operator orders: their ranges, peers and order, and the answer. */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
 import { Replica } from "../replica.ts";
@@ -46,7 +43,7 @@ class Bench {
     this.replica.step(this.now += 1_000, event, this.effects);
   }
 
-  /** The scan that builds the trees finds nothing. */
+  /** Completes the scan that builds the Merkle trees, with no records. */
   buildTrees(): void {
     const scan = this.take("scan")[0];
     assert.ok(scan !== undefined);
@@ -113,7 +110,7 @@ Deno.test("a request compares the range of one key with each co-owner in turn, t
   assert.deepEqual(Object.keys(reply.state.last).toSorted(), coOwners.toSorted());
   const { counters } = bench.replica.stats();
   assert.deepEqual([counters.exchanges, counters.exchangesFailed], [1, 1]);
-  // Now the second request is executed.
+  // The second order begins once the first order is answered.
   assert.ok(coOwners.includes(bench.call().to));
 });
 

@@ -1,4 +1,4 @@
-/** One comparison, as bookkeeping: both sides are trees here, and no message is sent. */
+/** Tests the decisions of `Exchange` on two trees in memory, without sending messages. */
 import assert from "node:assert/strict";
 import { boundaryOf, positionOf } from "../ring/position.ts";
 import type { KeyDigest } from "../types/records.ts";

@@ -1,6 +1,7 @@
 /**
- * Picks the peer for the next exchange. Co-owners take turns, but one that was believed down and is
- * back goes first, because it may have missed writes for which there is no hint.
+ * Picks the peer for the next anti-entropy exchange. The peers that share a range with this node
+ * take turns. A peer that was believed down and is back goes first, because it may have missed
+ * writes for which there is no hint.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { NodeId } from "../types/ids.ts";
@@ -10,22 +11,22 @@ export class ExchangeTurns {
 
   constructor(private readonly node: NodeContext) {}
 
-  /** The next co-owner; undefined when none can be compared with now. */
+  /** Returns the peer for the next exchange; undefined if no peer that shares a range is up. */
   next(): NodeId | undefined {
     return this.returned() ?? this.inTurn(this.comparable(this.node.peers));
   }
 
-  /** A peer that is back and was not compared with since. */
+  /** Returns a peer that shares a range, has come back up, and has had no full exchange since. */
   returned(): NodeId | undefined {
     return this.comparable([...this.node.liveness.returned].toSorted())[0];
   }
 
-  /** A comparison of all shared ranges has begun. */
+  /** Notes that an exchange over all shared ranges has begun, which ends the peer's priority. */
   onBegun(peer: NodeId): void {
     this.node.liveness.returned.delete(peer);
   }
 
-  /** The ranges that both this node and the peer own, restricted to `only` if that is given. */
+  /** Returns the ranges that both this node and the peer own, limited to `only` if it is given. */
   shared(peer: NodeId, only: readonly number[] | null = null): number[] {
     const shared = this.node.trees.ranges.filter((range) => this.isOwner(peer, range));
     return only === null ? shared : shared.filter((range) => only.includes(range));

@@ -1,6 +1,4 @@
-/**
- * The order of exchanges: each co-owner once a round, and first the peers that were believed down.
- */
+/** Tests the order of peers for exchanges: all take turns, but a peer that is back goes first. */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
 import { NodeContext } from "../node_context.ts";

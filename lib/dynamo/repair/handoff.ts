@@ -1,16 +1,17 @@
 /**
- * Hinted handoff: a stand-in keeps a record for an owner, the hint's *target*, and delivers it when
- * the target is back (SOSP 2007, section 4.6).
+ * Hinted handoff: a stand-in keeps a record for an owner, the hint's *target*, and delivers the
+ * record when the target is back (SOSP 2007, section 4.6).
  *
  * The hint ends when an owner has committed the record. The stand-in's copy stays until every owner
- * has the record (`orphaned_replicas.ts`), because a delivery need not add a copy:
+ * has the record (`membership/orphaned_replicas.ts`), because a delivery does not always add a
+ * copy:
  *
  * 1. A put with W = 2 is stored by the owner n1, and by n4 with a hint for n2.
- * 2. n2 stays down, and the hint expires. An expired hint is not discarded, but goes to another
- *    owner: here n1, which has the record already.
- * 3. If n4 dropped its copy with the hint, the write would be on one disk only.
+ * 2. n2 stays down, and the hint expires. n4 delivers an expired hint to another owner: here n1,
+ *    which has the record already.
+ * 3. If n4 dropped its copy together with the hint, the write would be on one disk only.
  *
- * A receiver limits the deliveries that it takes at once from all stand-ins together, so that a
+ * A receiver limits the deliveries that it accepts at once from all stand-ins together, so that a
  * node that has just come back is not flooded.
  */
 import type { Conversation } from "../conversations.ts";
@@ -23,12 +24,10 @@ import type { KeyPlace, StoredRecord } from "../types/records.ts";
 import type { Siblings } from "../versions/versions.ts";
 import { HintRuns, type Run } from "./hint_runs.ts";
 
-/**
- * While a target is down, its hints are scanned for expired ones this many times in `hintTtlMs`.
- */
+/** While a target is down, its hints are checked for expiry this many times per `hintTtlMs`. */
 const EXPIRY_LOOKS = 4;
 
-/** One record being delivered. */
+/** The delivery of one hinted record to the hint's target, or to another owner of the key. */
 export class HintDelivery {
   readonly kind = "handoff";
   siblings: Siblings = [];
@@ -42,24 +41,22 @@ export class HintDelivery {
 export class Handoff {
   /** Finds the hints on the disk, and sets the pace of their delivery. */
   readonly runs: HintRuns;
-  /** When the hints of a target that is down are looked at again. */
+  /** For each target that is down, the earliest time at which its hints are checked for expiry. */
   private readonly expiryLooks = new Map<NodeId, Micros>();
-  /** Other nodes' deliveries that are not committed here yet. */
+  /** The request ids of the hinted records that this node has accepted and not yet committed. */
   private readonly receiving = new Set<number>();
 
   constructor(private readonly node: NodeContext) {
     this.runs = new HintRuns(node, this);
   }
 
-  /**
-   * After a change of the ring, targets may own other ranges: hints for them are looked at again.
-   */
+  /** Makes all hints due for a check after a ring change, as targets may have lost their keys. */
   onRing(): void {
     this.expiryLooks.clear();
     this.runs.onRing();
   }
 
-  /** Starts a run for every target that can be served. */
+  /** Begins to deliver the hints of the targets that are due, and sets the next handoff timer. */
   onTick(): void {
     const { node } = this;
     this.runs.beginDue();
@@ -67,7 +64,10 @@ export class Handoff {
     node.deadlines.add(at, { kind: "handoff" });
   }
 
-  /** Whether the target can be served, or its hints may have to go to another owner. */
+  /**
+   * True if the target's hints should be scanned now: the target is up, is no longer a member, or
+   * is down and due for a check of expired hints. In the last case, also schedules the next check.
+   */
   isDue(target: NodeId): boolean {
     const { node } = this;
     return node.liveness.isUp(target) || !node.membership.isActive(target) ||
@@ -81,7 +81,7 @@ export class Handoff {
     return true;
   }
 
-  /** Reads the record that a hint is for. */
+  /** Begins the delivery of one hint by reading its record from the disk. */
   deliver(run: Run, place: KeyPlace): void {
     const { node } = this;
     const delivery = new HintDelivery(node.out.nextId(), run, place);
@@ -95,7 +95,7 @@ export class Handoff {
     const { run: { target }, place: { key } } = delivery;
     const siblings = record?.siblings ?? [];
     const hint = record === null ? undefined : hintOf(record, target);
-    // The index may have an entry for which the record has no hint: nothing is owed.
+    // The hint index may name a record that has no such hint. Then only the index entry is removed.
     const to = hint === undefined
       ? node.self
       : this.destination(delivery, node.out.now - hint.since);
@@ -112,9 +112,9 @@ export class Handoff {
   }
 
   /**
-   * Where to deliver a hint: normally to its target. Another owner, which may be this node, gets
-   * the record if the target no longer owns the key, or is down and the hint has expired. Returns
-   * undefined if the hint has to wait.
+   * Returns the node to which a hint is delivered, which is normally its target. Another owner gets
+   * the record if the target no longer owns the key, or if the target is down and the hint has
+   * expired. That owner may be this node. Returns undefined if the hint has to wait.
    */
   private destination({ run, place: { key } }: HintDelivery, ageUs: Micros): NodeId | undefined {
     const { node } = this;
@@ -145,7 +145,9 @@ export class Handoff {
     this.finish(delivery);
   }
 
-  /** The receiver has refused or is silent. The remaining hints wait for the next run. */
+  /**
+   * Ends a delivery that has failed or timed out. The target's unsent hints wait for a later run.
+   */
   onFailed(delivery: HintDelivery): void {
     this.runs.stopAt(delivery.run, delivery.place);
     this.finish(delivery);
@@ -164,7 +166,10 @@ export class Handoff {
 
   // The receiving end -----------------------------------------------------------------------------
 
-  /** Takes another node's delivery on, or asks it to slow down. */
+  /**
+   * Returns true if this node accepts the put. Refuses a hinted record if `handoffReceiveMax` of
+   * them are being stored already. Puts with any other purpose are always accepted.
+   */
   admit(id: number, request: PeerRequest & { method: "replica.put" }): boolean {
     const { handoffReceiveMax } = this.node.config;
     if (request.purpose !== "handoff") return true;
@@ -178,7 +183,7 @@ export class Handoff {
     return false;
   }
 
-  /** The request has been answered. */
+  /** Stops counting the put towards `handoffReceiveMax`, once the put is stored or has failed. */
   release(id: number): void {
     this.receiving.delete(id);
   }

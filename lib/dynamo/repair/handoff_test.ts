@@ -1,4 +1,4 @@
-/** Hints on their way: one holder that delivers them, and a receiver that has a limit. */
+/** Tests how a stand-in delivers its hints, and how a receiver limits the deliveries it accepts. */
 import assert from "node:assert/strict";
 import { ReplicaCluster } from "../../../tests/core/replica_cluster.ts";
 import {
@@ -22,7 +22,7 @@ const siblings: Siblings = [
 ];
 const QUIET = { antiEntropyIntervalMs: 0, reapIntervalMs: 0 };
 
-/** A holder with one hint for TARGET, that has just read the record. */
+/** Returns a stand-in that holds one hint for `TARGET`, and has just read the hinted record. */
 function delivering(since = 1_000_000, tuned = {}) {
   const bench = new ReplicaHarness(HOLDER, { ...QUIET, ...tuned }, { hints: [[TARGET, 1]] });
   bench.step({ kind: "start" });
@@ -108,7 +108,7 @@ Deno.test("handoff: while its target is down a hint is looked at now and then, a
   while (sent === undefined && bench.now < begin + 60_000_000) {
     const atMs = (bench.now - begin) / 1_000;
     for (const { id } of bench.take("scan-hints")) {
-      // Until the target is known to be down, the disk does not answer.
+      // Scans of the hints fail for the first 15 s, until the target is believed down.
       if (atMs < 15_000) bench.step({ kind: "storage-failed", id, reason: "busy" });
       else {
         scansMs.push(atMs);
@@ -233,7 +233,7 @@ Deno.test("handoff: a hint whose target does not own the key any more goes to an
 });
 
 Deno.test("handoff: when a target that is down is no member any more, nothing of it is remembered", () => {
-  // At first which hint it has not taken, and then when its hints are looked at again.
+  // The stand-in first remembers the hint that failed, and later the time of the next expiry check.
   for (const [remembered, ticks] of [["refused", 0], ["expiryLooks", 5]] as const) {
     const { bench } = delivering(1_000_000, { handoffIntervalMs: 100 });
     const [put] = putsOf(bench);
@@ -252,7 +252,7 @@ Deno.test("handoff: when a target that is down is no member any more, nothing of
 Deno.test("handoff: a hint without a record goes, and leaves no empty record on the disk", () => {
   const bench = new ReplicaHarness(HOLDER, QUIET, { hints: [[TARGET, 1]] });
   bench.step({ kind: "start" });
-  // Since the membership has changed, the holder may once have owned the key.
+  // After a change of the membership, the stand-in must assume that it may have owned the key.
   const node = IDS.find((id) => id !== HOLDER && !PRIMARIES.includes(id)) ?? "";
   const membership = new Membership(bench.replica.initialConfig, HOLDER);
   const state = changeBy({ kind: "leave", node }, membership);
@@ -278,7 +278,7 @@ Deno.test("handoff: a record that cannot be read does not keep back the others",
   assert.deepEqual(putsOf(bench).map(({ to }) => to), [TARGET]);
 });
 
-/** Lets time pass in a cluster in which nodes that are down say nothing. */
+/** Advances the cluster's time, and discards the calls of the nodes that are down. */
 function pass(cluster: ReplicaCluster, seconds: number): void {
   for (let tick = 0; tick < 10 * seconds; tick++) {
     cluster.pass(100);

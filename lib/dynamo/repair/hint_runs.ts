@@ -1,9 +1,10 @@
 /**
- * Chooses the hints that `Handoff` delivers next. Each target has at most one *run*, which reads
- * the disk's index of hints page by page and keeps a bounded number of deliveries open.
+ * Chooses the hints that `Handoff` delivers next. A hint's *target* is the owner that missed the
+ * write. Each target has at most one *run*, which reads the disk's index of hints page by page, and
+ * keeps at most `handoffSendMax` deliveries open.
  *
- * After an overload, a flood of hints could overload the target again. So a node then has only one
- * run at a time, with one open delivery: see `hedges.ts`.
+ * After an overload, a flood of hints could overload the target again. So while `Hedges.isPacing`
+ * is true, a run begins only if no other run is open, and sends one record at a time.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { NodeId } from "../types/ids.ts";
@@ -11,33 +12,39 @@ import { shuffled } from "../types/random.ts";
 import type { KeyPlace } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 
-/** One pass over all that is held for a target. */
+/** One pass over the hints that this node holds for one target. */
 export interface Run {
   readonly target: NodeId;
-  /** The id of the latest scan. */
+  /** The id of the run's latest scan of the hint index. */
   scan: number;
   /**
-   * `HintBook.added` when that scan began. An empty first page resets the target's count of hints,
-   * but only if no hint was added meanwhile: the scan may have missed such a hint.
+   * The value of `HintBook.added` when the run's latest scan began. A scan from the start of the
+   * index that finds no hints resets the target's count of hints. The reset is skipped if a hint
+   * was added during the scan, because the scan may have missed that hint.
    */
   addedBefore: number;
-  /** Keys of the page that are still to be sent. */
+  /** The keys in the current page of hints whose delivery has not begun yet. */
   queue: KeyPlace[];
-  /** The cursor after which the next page begins. Null at the start, and after the last page. */
+  /**
+   * The cursor of the scan in progress, or else of the next scan. During a scan, null means that
+   * the scan began at the start of the index. Between scans, null means that no further page is
+   * read.
+   */
   after: KeyPlace | null;
+  /** The number of the run's deliveries that have begun and not ended. */
   underWay: number;
 }
 
 interface Courier {
   isDue(target: NodeId): boolean;
-  /** Ends with a call of {@link HintRuns.onDeliveryOver}, whatever the outcome. */
+  /** Delivers one hint, and then calls {@link HintRuns.onDeliveryOver} whatever the outcome. */
   deliver(run: Run, place: KeyPlace): void;
 }
 
 export class HintRuns {
   private readonly runs = new Map<NodeId, Run>();
   /**
-   * For each target, the hint whose failure ended the last run. The next run begins after that
+   * For each target, the hint whose delivery failed last. The target's next run begins after that
    * hint. Otherwise one key that the target keeps refusing would block all keys behind it.
    */
   private readonly refused = new Map<NodeId, KeyPlace>();
@@ -52,7 +59,8 @@ export class HintRuns {
     const { node } = this;
     const { isPacing } = node.hedges;
     const targets = [...node.hints.targets()];
-    // A delivery can fail after its target has been removed, and then no further run begins.
+    // Forget the failed deliveries of targets that have no hints left. No run begins for such a
+    // target, so its entry could otherwise stay for ever.
     for (const target of this.refused.keys()) {
       if (!targets.includes(target)) this.refused.delete(target);
     }
@@ -115,7 +123,7 @@ export class HintRuns {
     else Object.assign(run, this.scan(run.target, run.after));
   }
 
-  /** A delivery has failed. The run begins no more, and ends when its open deliveries have. */
+  /** Stops a run after a failed delivery. The run ends when its open deliveries have ended. */
   stopAt(run: Run, place: KeyPlace): void {
     run.queue = [];
     run.after = null;

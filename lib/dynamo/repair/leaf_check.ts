@@ -1,7 +1,7 @@
 /**
- * Recomputes leaves of one Merkle tree from the disk. A check covers either one dirty leaf, or a
- * whole range that is newly owned or being scrubbed. A scrub finds lost or damaged records before a
- * client asks for them.
+ * Recomputes leaves of one Merkle tree from the disk. A check covers either one dirty leaf, whose
+ * hash may be wrong, or a whole range that is newly owned or being scrubbed. A scrub rereads a
+ * range to find lost or damaged records before a client asks for them.
  */
 import { positionOf } from "../ring/position.ts";
 import type { StoredRecord } from "../types/records.ts";
@@ -11,8 +11,9 @@ import { type MerkleTree, recordDigest } from "./merkle.ts";
 const NOTHING: Digest64 = { high: 0, low: 0 };
 
 export class LeafCheck {
-  /** The page under way. */
+  /** The id of the disk scan that reads the check's current page. */
   scan = 0;
+  /** For each leaf, the xor of the digests of the records that the check has read so far. */
   private readonly found = new Map<number, Digest64>();
   /**
    * Leaves that changed during the check. The scan may have seen the old record or the new one, so
@@ -20,7 +21,7 @@ export class LeafCheck {
    */
   private readonly changed = new Set<number>();
 
-  /** Leaves `first` … `last`. */
+  /** Creates a check of the range's leaves from `first` to `last`, inclusive. */
   constructor(readonly range: number, readonly first: number, readonly last: number) {}
 
   /** Adds a page of the range's records. Records outside the checked leaves are ignored. */
@@ -42,10 +43,13 @@ export class LeafCheck {
     return leaf >= this.first && leaf <= this.last;
   }
 
-  /** Corrects the tree by what was found on the disk; returns how many leaves were wrong. */
+  /**
+   * Sets each checked leaf to the hash that was found on the disk, except for leaves that changed
+   * during the check. Returns the number of leaves whose hash was wrong.
+   */
   settle(tree: MerkleTree): number {
     let wrong = 0;
-    // Most leaves are empty, in the tree and on the disk.
+    // Most leaves are empty both in the tree and on the disk, and need no comparison.
     const filled = new Set([...tree.filledLeaves(this.first, this.last), ...this.found.keys()]);
     for (const leaf of filled) {
       if (this.changed.has(leaf)) continue;
@@ -54,11 +58,12 @@ export class LeafCheck {
     return wrong;
   }
 
-  /** Leaves that have to be read again. */
+  /** The leaves that changed during the check, and so have to be read from the disk again. */
   get undecided(): readonly number[] {
     return [...this.changed];
   }
 
+  /** True if the check covers a whole range, and false if it covers one dirty leaf. */
   get isWhole(): boolean {
     return this.last > this.first;
   }

@@ -38,7 +38,7 @@ Deno.test("leaf check: lost and changed records make the tree differ from the pe
   const [a, b, c] = [recordOf("a", 1), recordOf("b", 1), recordOf("c", 1)];
   const tree = treeOf(a, b, c);
   const check = new LeafCheck(0, 0, LEAVES_MAX - 1);
-  // a is lost, and b is an older version.
+  // The disk has lost the record of a, and has an older version of b.
   check.onRecords([recordOf("b", 0), c], tree);
   assert.equal(check.settle(tree), 2);
   assert.equal(tree.root(), treeOf(recordOf("b", 0), c).root());

@@ -1,6 +1,6 @@
 /**
- * Lists the keys in some leaves of a tree, page by page: for the exchange under way, and for peers
- * that ask.
+ * Lists the keys and digests in given leaves of a Merkle tree, page by page. The lists serve both
+ * this node's own anti-entropy exchange and the `tree.keys` requests of peers.
  */
 import type { NodeContext } from "../node_context.ts";
 import { positionOf } from "../ring/position.ts";
@@ -20,7 +20,7 @@ export class LeafScans {
 
   constructor(private readonly node: NodeContext) {}
 
-  /** Reads the next page; false when this node has no such leaves, or has none any more. */
+  /** Begins to read a page. Returns false if no leaves are given or the range has no tree here. */
   begin(scan: LeafScan): boolean {
     const { knobs, out, trees } = this.node;
     const tree = trees.tree(scan.grid, scan.range);
@@ -34,7 +34,6 @@ export class LeafScans {
     return true;
   }
 
-  /** Removes and returns the scan with this id; undefined if there is none. */
   take(id: number): LeafScan | undefined {
     const scan = this.open.get(id);
     this.open.delete(id);
@@ -42,9 +41,9 @@ export class LeafScans {
   }
 
   /**
-   * The keys and digests of the records that lie in these leaves. Returns null if this node no
-   * longer owns the range or its boundaries have changed: an empty list would claim that the leaves
-   * have no keys.
+   * Returns the keys and digests of the records that lie in the scan's leaves. Returns null if this
+   * node no longer owns the range, or if the range boundaries have changed. An empty list would
+   * then wrongly claim that the leaves have no keys.
    */
   keysIn({ grid, range, leaves }: LeafScan, records: readonly StoredRecord[]): KeyDigest[] | null {
     const { trees, ring } = this.node;

@@ -1,11 +1,12 @@
 /**
- * Finds the keys of damaged records. Damage often takes the key with the record, and leaves only
- * its position on the ring. Without the key, the node can neither fetch a good copy nor list the
- * record for the range's next owner, which would then answer "absent" for an acknowledged write.
+ * Finds the keys of damaged records. Damage often destroys the key together with the record, and
+ * leaves only the record's position on the ring. Without the key, the node can neither fetch a good
+ * copy nor list the record for the range's next owner, which would then answer "absent" for an
+ * acknowledged write.
  *
- * So the node asks all members what they hold at that position. One answer with a key is enough. If
- * all members have the same ring and hold nothing, no other copy exists. If a call fails instead,
- * the next scan that meets the record asks again.
+ * So the node asks all peers which keys they hold at that position. One answer with a key is
+ * enough. If all peers have this node's ring and hold nothing, no other copy exists. If no key is
+ * found and a call has failed, the next scan that meets the record asks again.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { DamagedRecords } from "../requests/damaged_records.ts";
@@ -14,10 +15,10 @@ import { refusal } from "../types/errors.ts";
 import type { Event } from "../types/events.ts";
 import type { PeerReply, RequestOf } from "../types/peer_messages.ts";
 
-/** Several keys have one position only if their MD5 collides. */
+/** The most records that a lookup reads at one position. Keys share one only if MD5 collides. */
 const KEYS_MAX = 256;
 
-/** Asks all members about one position. */
+/** One lookup, which asks all peers for the keys that they hold at one position of the ring. */
 export class KeyLookup {
   readonly kind = "key-lookup";
   hasFailed = false;
@@ -25,12 +26,14 @@ export class KeyLookup {
 }
 
 export class LostKeys {
-  /** The keys found for each position, until the record is replaced. Empty if no member has any. */
+  /**
+   * The keys found for each position, kept until the record is replaced. Empty if no peer has any.
+   */
   private readonly found = new Map<Position, readonly string[]>();
   /** Positions that wait for a lookup. One lookup runs at a time. */
   private readonly wanted = new Set<Position>();
   private isAsking = false;
-  /** Questions of peers, by the scan that answers each. */
+  /** The peers' open `key.lookup` requests, by the id of the disk scan that will answer each. */
   private readonly questions = new Map<
     number,
     { readonly request: number; readonly ringVersion: string }
@@ -38,7 +41,10 @@ export class LostKeys {
 
   constructor(private readonly node: NodeContext, private readonly damaged: DamagedRecords) {}
 
-  /** The keys of the damaged records at these positions; null while some have to be looked up. */
+  /**
+   * Returns the keys of the damaged records at the given positions. If some positions have not been
+   * looked up yet, queues their lookups and returns null.
+   */
   keysAt(positions: readonly Position[]): string[] | null {
     if (positions.length === 0 || this.node.peers.length === 0) return [];
     const unknown = positions.filter((position) => !this.found.has(position));
@@ -51,7 +57,7 @@ export class LostKeys {
   }
 
   /**
-   * The record is readable again. Forgets the lookup, whose result may not hold for later damage.
+   * Forgets the lookup for a key whose record is readable again. Later damage needs a new lookup.
    */
   onChanged(key: string): void {
     if (this.found.size + this.wanted.size === 0) return;
@@ -70,7 +76,7 @@ export class LostKeys {
     for (const peer of node.peers) node.calls.ask(conversation, peer, request);
   }
 
-  /** Null: the call has failed. */
+  /** Handles one peer's reply to a lookup. `reply` is null if the call has failed. */
   onReply(lookup: KeyLookup, reply: PeerReply | null): void {
     const keys = reply?.status === "found" ? reply.keys : [];
     if (reply?.status !== "found") lookup.hasFailed = true;
@@ -78,7 +84,10 @@ export class LostKeys {
     else if (--lookup.pending === 0) this.end(lookup, lookup.hasFailed ? null : []);
   }
 
-  /** `keys` is null if they are still not known. */
+  /**
+   * Ends a lookup, and passes the keys found to `DamagedRecords`, which replaces their records.
+   * `keys` is null if the lookup has failed.
+   */
   end({ id, position }: KeyLookup, keys: readonly string[] | null): void {
     this.node.conversations.end(id);
     this.isAsking = false;
@@ -99,14 +108,15 @@ export class LostKeys {
     this.questions.set(scan, { request, ringVersion });
   }
 
-  /** Answers the peer for whose question the page was read. */
+  /** Answers a peer's `key.lookup` with the keys that the disk scan has found at the position. */
   onScanned({ id, records, damaged = [] }: Event & { kind: "scanned" }): void {
     const question = this.questions.get(id);
     if (question === undefined) return;
     this.questions.delete(id);
     const { node } = this;
     const keys = [...records.map(({ key }) => key), ...damaged];
-    // "Nothing here" counts only under the asker's ring, because a lookup can miss a moving copy:
+    // A node with another ring than the asker's must not answer that it has no key, because the
+    // lookup could then miss a copy that is moving:
     // 1. n1 asks, and n4 answers that it has nothing.
     // 2. n3 hands the range to n4, and drops its copy.
     // 3. The question reaches n3, which has nothing either.

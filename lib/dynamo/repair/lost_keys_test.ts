@@ -11,7 +11,10 @@ const PAGE = { kind: "scanned", records: [], keyless: [POSITION], next: null } a
 const NOTHING: PeerReply = { status: "found", keys: [] };
 const REFUSED: PeerReply = { status: "error", error: refusal("storage-failed", "") };
 
-/** The keys that another owner is told of a range with a keyless record; null if it is refused. */
+/**
+ * Returns the keys that the node lists to another owner, for a range in which a damaged record has
+ * no readable key. Returns null if the node refuses.
+ */
 function listed(node: ReplicaHarness): string[] | null {
   const { start, end } = ring.range(ring.rangeOfKey(KEY));
   node.asked(OWNER, {
@@ -28,7 +31,7 @@ function listed(node: ReplicaHarness): string[] | null {
   return reply.status === "keys" ? reply.keys.map(([key]) => key) : null;
 }
 
-/** All four peers were asked; those beyond the replies stay silent. */
+/** Asserts that all four peers were asked, and delivers `replies`. The other peers stay silent. */
 function answer(node: ReplicaHarness, ...replies: PeerReply[]): void {
   const calls = node.calls("key.lookup");
   assert.deepEqual(calls.map(({ request }) => request.position), Array(4).fill(POSITION));

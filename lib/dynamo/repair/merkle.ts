@@ -1,15 +1,17 @@
 /**
- * A Merkle tree over the keys of one range (SOSP 2007, section 4.7): two replicas compare roots,
- * and descend only where hashes differ.
+ * A Merkle tree over the keys of one range (SOSP 2007, section 4.7). Two replicas compare their
+ * roots, and descend only where hashes differ.
  *
- * A range is cut into leaves of equal length. A leaf's hash is the xor of the digests of its keys,
- * and an inner hash the xor of its leaves': so a changed record changes its path by xor-ing the old
- * digest out and the new one in, and no tree is ever rehashed. Digests are 64 bits of key, dots and
- * clocks, nothing that is local to a node.
+ * A range is cut into leaves of equal length. A leaf's hash is the xor of its records' digests, and
+ * an inner node's hash is the xor of its children's hashes. So when a record changes, the old
+ * digest is xored out of the path to the root and the new digest is xored in, and nothing is
+ * rehashed. A digest has 64 bits, and covers the key and each version's dots, clock and timestamp.
+ * It covers nothing that is local to a node, such as hints.
  *
- * A tree is as deep as its range is long. So all trees of a node together have about a million
- * leaves at most, whether the ring has 128 ranges or 65,536, and owners of a range agree on its
- * tree without asking.
+ * A tree's depth depends on its range's length: a longer range gets more levels, up to `DEPTH_MAX`.
+ * So the owners of a range agree on the tree's shape without asking each other, and all trees of a
+ * node together stay within about a million leaves, whether the ring has 128 equal ranges or
+ * 65,536.
  */
 import { type Position, shareBetween, toPosition } from "../ring/position.ts";
 import type { Range } from "../ring/ring.ts";
@@ -18,27 +20,28 @@ import { assert } from "../util/assert.ts";
 import { type Digest64, digestOfParts, hex } from "../util/digest.ts";
 import type { Siblings } from "../versions/versions.ts";
 
-/** The fan-out of every process, and so of the wire. */
+/** The number of children of an inner tree node in every real node process, and on the wire. */
 export const FAN_OUT = KNOBS.treeFanOut;
-/** A simulated cluster may have any of these. They are powers of two, so a shift finds a parent. */
+/** The fan-outs that a simulated cluster may use: powers of two, so a bit shift finds a parent. */
 export const FAN_OUTS: readonly number[] = [2, 4, 8, FAN_OUT];
-/** Levels below the root of the deepest tree. */
+/** The most levels that a tree has below its root. */
 export const DEPTH_MAX = 3;
 export const LEAVES_MAX = FAN_OUT ** DEPTH_MAX;
 /**
- * The most leaves in the whole ring, unless its ranges are so short that one level exceeds this.
+ * The budget of leaves for the whole ring. Each range's tree gets a part in proportion to the
+ * range's length. A tree has at least one level, so a very short range can exceed its part.
  */
 const RING_LEAVES_MAX = 1_048_576;
 
-/** One change of a tree in this many is followed by a check of the hashes above it. */
+/** The hashes above a changed leaf are verified once in this many changes of a tree. */
 const CHANGES_PER_CHECK = 8;
 
-/** A hash as it travels: 16 hex digits. */
+/** A 64-bit hash as it is sent between nodes: 16 hex digits. */
 export type TreeHash = string;
-/** A node of the tree at some level, and its hash. */
+/** A tree node's index within its level, and the tree node's hash. */
 export type TreeNode = readonly [index: number, hash: TreeHash];
 
-/** A 64-bit digest of a key's versions. Without siblings it is zero, as if there were no record. */
+/** Returns a 64-bit digest of a key and its versions. Without versions, the digest is zero. */
 export function recordDigest(key: string, siblings: Siblings): Digest64 {
   if (siblings.length === 0) return { high: 0, low: 0 };
   const parts = [key];
@@ -47,23 +50,26 @@ export function recordDigest(key: string, siblings: Siblings): Digest64 {
     for (const entry of clock) parts.push(",", entry[0], ":", String(entry[1]));
     for (const extra of dots ?? []) parts.push(";", extra[0], ":", String(extra[1]));
   }
-  // A key may look like another key with versions behind it, so its length counts too. The other
-  // fields are told apart by their separators: actors and numbers contain none.
+  // A key may contain the separators, and so look like a shorter key followed by versions. The
+  // key's length is therefore hashed too. Actors and numbers contain no separators.
   return digestOfParts(parts, key.length);
 }
 
 export class MerkleTree {
-  /** Hashes level by level, the root first; two words each. Allocated with the first key. */
+  /**
+   * All hashes of the tree, level by level from the root, as two 32-bit words each. Null until the
+   * tree's first change, so that an unused range takes no memory for hashes.
+   */
   private words: Int32Array | null = null;
   private changes = 0;
-  /** The cached root. Peers ask for the root often, and mostly while nothing changes. */
+  /** The root hash, cached until the next change. Peers often ask for the root of an idle tree. */
   private knownRoot: TreeHash | null = null;
-  /** Levels below the root. */
+  /** The number of levels below the root. The leaves are at level `depth`. */
   readonly depth: number;
   readonly leaves: number;
-  /** The range's share of the ring, in 0 … 1. */
+  /** The fraction of the ring that the tree's range covers, from 0 to 1. */
   private readonly share: number;
-  /** The fan-out is 2 to this power. */
+  /** The base-2 logarithm of the fan-out. */
   private readonly bits: number;
 
   constructor(readonly range: Range, readonly fanOut = FAN_OUT) {
@@ -74,7 +80,7 @@ export class MerkleTree {
     this.leaves = 1 << this.bits * this.depth;
   }
 
-  /** The leaf, in 0 … {@link leaves} - 1, that a position of the range falls into. */
+  /** Returns the leaf, from 0 to `leaves - 1`, that contains a position within the tree's range. */
   leafOf(position: Position): number {
     const part = position === this.range.start ? 0 : shareBetween(this.range.start, position);
     return Math.min(this.leaves - 1, Math.floor(part / this.share * this.leaves));
@@ -116,9 +122,9 @@ export class MerkleTree {
   }
 
   /**
-   * Asserts that each hash above the leaf is the xor of its children. This costs as much as the
-   * change itself, so only some changes are checked. A wrong hash stays wrong, so a later check can
-   * still find it.
+   * Asserts that each hash above the leaf is the xor of its children. The check costs more than the
+   * change itself, so it runs only once in `CHANGES_PER_CHECK` calls. A wrong hash stays wrong, so
+   * a later check can still find it.
    */
   private requirePath(leaf: number): void {
     if (++this.changes % CHANGES_PER_CHECK !== 0) return;
@@ -138,17 +144,17 @@ export class MerkleTree {
     }
   }
 
-  /** Where a tree node's hash begins in `words`. */
+  /** Returns the index in `words` at which a tree node's hash begins. */
   private wordOf(level: number, index: number): number {
     return 2 * ((NODES_ABOVE[this.bits] as Int32Array)[level] as number + index);
   }
 
-  /** The range of the ring that covers the leaves `first` … `last`, and at most a little more. */
+  /** Returns a span of the ring that covers the leaves `first` to `last`, with a small margin. */
   rangeOf(first: number, last: number): { readonly from: Position; readonly to: Position } {
     const start = BigInt(`0x${this.range.start}`);
     const whole = 1n << 128n;
     const length = (BigInt(`0x${this.range.end}`) - start + whole) % whole || whole;
-    // Leaves are found with 53 bits of precision, so the edges are given some room.
+    // `leafOf` computes with only 53 bits of precision, so inner edges get a margin of 1/1024 leaf.
     const leaves = BigInt(this.leaves);
     const room = length / (leaves * 1_024n);
     const low = first === 0 ? 0n : length * BigInt(first) / leaves - room;
@@ -162,7 +168,7 @@ export class MerkleTree {
     return hex(this.words[at] as number) + hex(this.words[at + 1] as number);
   }
 
-  /** The leaves in `first` … `last` that are not empty, in order. */
+  /** Returns the leaves from `first` to `last` whose hash is not zero, in ascending order. */
   filledLeaves(first = 0, last = this.leaves - 1): number[] {
     const { words } = this;
     if (words === null) return [];
@@ -175,7 +181,7 @@ export class MerkleTree {
     return found;
   }
 
-  /** The leaves that are not empty with their hashes, in order. */
+  /** Returns the index and hash of each leaf whose hash is not zero, in ascending order. */
   leafHashes(): TreeNode[] {
     return this.filledLeaves().map((leaf) => [leaf, this.hash(this.depth, leaf)]);
   }
@@ -184,7 +190,7 @@ export class MerkleTree {
     return this.knownRoot ??= this.hash(0, 0);
   }
 
-  /** One root for several ranges: the xor of theirs. */
+  /** Returns one combined root for several trees: the xor of their roots. */
   static rootOf(trees: readonly MerkleTree[]): TreeHash {
     const sum = { high: 0, low: 0 };
     for (const { words } of trees) {
@@ -194,7 +200,7 @@ export class MerkleTree {
     return hexOf(sum);
   }
 
-  /** The hashes of the node's children, in order; empty where there is nothing below. */
+  /** Returns the hashes of a tree node's children, in order. A zero hash is an empty string. */
   children(level: number, index: number): TreeHash[] {
     return Array.from({ length: this.fanOut }, (_, i) => {
       const hash = this.hash(level + 1, index * this.fanOut + i);
@@ -203,19 +209,22 @@ export class MerkleTree {
   }
 }
 
-/** The levels of a tree for this share of the ring, in 0 … 1, and a fan-out of 2 ** `bits`. */
+/**
+ * Returns the depth of the tree for a range that covers the fraction `share` of the ring, with a
+ * fan-out of 2 ** `bits`.
+ */
 function depthFor(share: number, bits: number): number {
   let depth = 1;
   while (depth < DEPTH_MAX && 1 << bits * (depth + 1) <= share * RING_LEAVES_MAX) depth++;
   return depth;
 }
 
-/** The hash of a part without keys. */
+/** The hash of a tree or subtree that has no keys. */
 export const NOTHING: TreeHash = "0".repeat(16);
 
 /**
- * By the bits of the fan-out and then by level, the number of tree nodes above that level. For 4 bits
- * these are 0, 1, 1 + 16, 1 + 16 + 256, …
+ * `NODES_ABOVE[bits][level]` is the number of tree nodes above that level, where `bits` is the
+ * base-2 logarithm of the fan-out. For a fan-out of 16, the numbers are 0, 1, 17, 273, …
  */
 const NODES_ABOVE: readonly Int32Array[] = [new Int32Array(), ...FAN_OUTS.map(nodesAbove)];
 

@@ -22,7 +22,9 @@ function siblings(actor: string, counter: number): Siblings {
   return [{ value: "", contentType: "", dot: [actor, counter], clock: [], stampUs: 1 }];
 }
 
-/** The leaves that differ, found as in an exchange. */
+/**
+ * Returns the leaves in which two trees differ, by descending from the roots as an exchange does.
+ */
 function differing(a: MerkleTree, b: MerkleTree): number[] {
   let frontier = a.root() === b.root() ? [] : [0];
   for (let level = 0; level < a.depth; level++) {
@@ -35,7 +37,7 @@ function differing(a: MerkleTree, b: MerkleTree): number[] {
   return frontier;
 }
 
-/** The second of `count` equal ranges of the ring; the whole ring for 1. */
+/** Returns a tree for the second of `count` equal ranges, or for the whole ring if `count` is 1. */
 function oneOf(count: number): MerkleTree {
   const index = count === 1 ? 0 : 1;
   const [start, end] = [boundaryOf(index, count), boundaryOf((index + 1) % count, count)];
@@ -129,7 +131,7 @@ Deno.test("merkle: leaves are scanned in runs of neighbouring leaves", () => {
   assert.deepEqual(TreeKeeper.runsOf([0, 64, 129], 4_096), [[0, 64], [129]]);
 });
 
-/** Owners compare these with each other, and may run different releases. */
+/** Digests and tree hashes must never change, because owners on different releases compare them. */
 Deno.test("merkle: digests and trees are the same in every release", () => {
   const full: Siblings = [
     {

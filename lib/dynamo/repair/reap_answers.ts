@@ -1,9 +1,9 @@
 /**
- * A member's answers to the three steps of reaping: ask, mark and drop (see `reaping.ts`).
+ * Answers the three requests of reaping, which `reaping.ts` sends: ask, mark and drop.
  *
  * An answer to an ask or a mark lists the keys that the member *refuses*: their tombstones must
- * stay. Refusing only delays reaping, so a member refuses every key that it cannot vouch for, as
- * when a read fails, the range is moving, or there is no room to watch the key.
+ * stay. Refusing only delays reaping, so a member refuses a key whenever it is unsure, as when a
+ * read fails, the range is moving, or there is no room to watch the key.
  */
 import type { NodeContext } from "../node_context.ts";
 import { isDeleted, isSame } from "../records/stored_state.ts";
@@ -15,45 +15,49 @@ import type { TreeHash } from "./merkle.ts";
 
 type ReapReply = PeerReply & { readonly status: "reap" };
 
-/** A peer's request, or a call of this node, which asks itself as it asks the others. */
+/** Who gets the answer to a reaping request: a peer's request, or this node's own `ReapCall`. */
 type Asker = { readonly request: number } | { readonly call: number };
 
-/** Receives this node's answers to its own calls. */
+/** Receives the answers to the reaping requests that this node has sent to itself. */
 interface OwnAnswers {
   onAnswer(call: number, from: NodeId, reply: PeerReply): void;
 }
 
-/** An ask whose answer waits for records to be read from the disk. */
+/** A `reap.ask` request whose answer waits for records to be read from the disk. */
 interface Look {
   readonly asker: Asker;
-  /** This node's name for the round. */
+  /** This node's unique name for the round of reaping, under which it watches the keys. */
   readonly round: string;
   readonly keys: ReadonlyMap<string, TreeHash>;
-  /** Open reads, plus one until all have begun, so that no answer is sent early. */
+  /** The number of open reads, plus one until all have begun, so that no answer is sent early. */
   reading: number;
 }
 
 interface Drop {
   readonly asker: Asker;
+  /**
+   * The number of keys still to drop, plus one until all have begun, so no answer is sent early.
+   */
   left: number;
 }
 
 export class ReapAnswers {
   own: OwnAnswers | null = null;
   private readonly looks = new Map<number, Look>();
-  /** Tombstones that are being dropped, by request or call. */
+  /** The `reap.drop` requests that wait for the disk, by an id that `onDrop` assigns. */
   private readonly drops = new Map<number, Drop>();
 
   constructor(private readonly node: NodeContext) {}
 
   /**
-   * Checks that this node holds exactly the given record of each key that it owns, and nothing of
-   * the other keys. The watch begins before the reads, so no change can slip in between.
+   * Answers `reap.ask`. Checks that this node holds exactly the given record of each key that it
+   * owns, and no record of the other keys. The keys are watched before they are read, so no change
+   * after a read goes unnoticed.
    */
   onAsk(asker: Asker, { keys, plan }: RequestOf<"reap.ask">): void {
     const { node } = this;
     const { tombstones, records, out } = node;
-    // Free the room of old watches here too: peers may ask far more often than this node ticks.
+    // End stale watches to make room. Asks may arrive far more often than this node's reap tick.
     this.forget();
     const isKnown = !out.guard("reap-other-plan", plan !== node.membership.planVersion) &&
       tombstones.hasRoom(keys.length);
@@ -102,8 +106,9 @@ export class ReapAnswers {
   }
 
   /**
-   * Adopts the asker's era, and marks the unchanged tombstones of the given rounds. A successful
-   * answer confirms the era, and the asker may raise the era once all members have confirmed it.
+   * Answers `reap.mark`. Learns the asker's era, and marks the unchanged tombstones of the given
+   * rounds. A successful answer confirms the era, and the asker may raise the era once all members
+   * have confirmed it.
    */
   onMark(
     asker: Asker,
@@ -113,8 +118,9 @@ export class ReapAnswers {
     registry.learn({ members: [], tokens: [], registers: [], era });
     const isKnown = !out.guard("reap-other-plan", plan !== membership.planVersion);
     if ("request" in asker && (!isKnown || membership.era < era)) {
-      // The asker may not know all members. Without this refusal:
-      // 1. n4 joins through n2, and n1 has not heard of that.
+      // Refuse if this node has not adopted the era, or if the asker has another plan of the ring.
+      // An asker with another plan may not know all members, so this could happen:
+      // 1. n4 joins through n2, and n1 has not heard of the join.
       // 2. n1 raises the era twice, with the confirmations of n2 and n3 only.
       // 3. n4 is two eras behind, so its good disk is taken for an outdated backup.
       const why = `${this.node.self} cannot confirm era ${era}: it knows another membership`;
@@ -162,7 +168,10 @@ export class ReapAnswers {
     this.onDropped(id);
   }
 
-  /** One key of a drop is done. `reaped` is that key if its record is gone from this disk. */
+  /**
+   * Counts one key of a `reap.drop` as done, and answers the request after the last key. `reaped`
+   * is the key if its record is gone from this node's disk, and null otherwise.
+   */
   onDropped(id: number, reaped: string | null = null): void {
     const drop = this.drops.get(id) as Drop;
     if (reaped !== null && "call" in drop.asker) {
@@ -174,7 +183,10 @@ export class ReapAnswers {
     this.answer(drop.asker, { status: "stored" });
   }
 
-  /** Ends watches that are so old that their asker has probably abandoned the round. */
+  /**
+   * Forgets the rounds of reaping that have no watched key left, or that are so old that their
+   * asker has probably abandoned them.
+   */
   forget(): void {
     const { tombstones, out, config, knobs } = this.node;
     tombstones.forget(out.now - knobs.timeoutsWatched * config.timeoutMs * MICROS_PER_MS);
@@ -186,8 +198,9 @@ export class ReapAnswers {
   }
 
   /**
-   * Whether this node can vouch for the key. It cannot while the range is moving or its disk may be
-   * incomplete, because a transfer or a refill may still change what it holds.
+   * True if this node can tell reliably what it holds for the key. That is not so while the key's
+   * range is moving or the disk is not trusted, because a transfer or a refill may still bring an
+   * older copy.
    */
   private mayJudge(key: string): boolean {
     const { ring, out } = this.node;

@@ -1,4 +1,4 @@
-/** What a member answers when tombstones are to go. */
+/** Tests a member's answers to the requests of reaping. */
 import assert from "node:assert/strict";
 import {
   CONFIG,
@@ -27,7 +27,7 @@ function ask(
   return member.asked(FIRST, { method: "reap.ask", plan, keys });
 }
 
-/** The tombstones that must stay by this answer. */
+/** Returns the keys that a member refuses to have reaped in its answer to `reap.ask`. */
 function refusedBy(reply: PeerReply | undefined): readonly string[] {
   assert.ok(reply?.status === "reap" && reply.rounds.length === 1);
   return reply.rounds[0]?.[1] ?? [];
@@ -57,7 +57,7 @@ Deno.test("reap answers: an owner that cannot read its record says that the tomb
 });
 
 Deno.test("reap answers: a member watches a limited number of keys, each for a limited time", () => {
-  // It looks for tombstones of its own once an hour.
+  // The member's own reap tick comes only once an hour, so the ask itself must end old watches.
   const member = new ReplicaHarness(OUTSIDER, { ...CONFIG, reapIntervalMs: 3_600_000 });
   member.step({ kind: "start" });
   const many = Array.from({ length: 131_072 }, (_, i) => [`k${i}`, DIGEST] as const);

@@ -1,4 +1,4 @@
-/** How fast tombstones go, and what that costs. */
+/** Tests how fast tombstones are reaped, and how many calls reaping needs. */
 import assert from "node:assert/strict";
 import {
   CONFIG,
@@ -17,14 +17,14 @@ import { Membership } from "../membership/membership.ts";
 import type { Boot } from "../types/boot.ts";
 import type { ClusterConfig } from "../types/config.ts";
 
-/** The node that reaps the key. */
+/** Returns the started first owner of `KEY`, which is the node that reaps its tombstone. */
 function reaper(tuned: Partial<ClusterConfig> = {}, boot: Partial<Boot> = {}): ReplicaHarness {
   const node = new ReplicaHarness(FIRST, { ...CONFIG, ...tuned }, boot);
   node.step({ kind: "start" });
   return node;
 }
 
-/** Waits until it looks for tombstones, and shows it that of the key; its questions. */
+/** Lets the node's next scan find the tombstone of `KEY`, and returns its `reap.ask` calls. */
 function look(node: ReplicaHarness) {
   for (let ms = 0; ms < CONFIG.reapIntervalMs; ms += 20) node.pass(20);
   const records = [{ key: KEY, siblings: TOMBSTONE }];
@@ -61,7 +61,7 @@ Deno.test("reaping: an era lasts two timeouts, and in large clusters longer, wha
   const lengths = (timeoutMs: number) => {
     const cluster = new ReapCluster({}, { timeoutMs });
     cluster.addDeleted(250);
-    // So there are several rounds, one begun after the other.
+    // Pages of one record make the node begin several rounds, one after the other.
     cluster.at(FIRST).pageMax = 1;
     const { membership } = cluster.at(FIRST).replica;
     const begun: number[] = [];
@@ -124,7 +124,7 @@ Deno.test("reaping: when a member refuses or fails, everybody is asked again at 
     node.now = 1e12;
     const [call] = look(node);
     node.step({ ...failure, id: call?.id ?? 0 });
-    // The answer of this node's own disk comes late, and means nothing.
+    // The node's own read ends after the ask step has failed, and must be ignored.
     node.loaded(TOMBSTONE);
     assert.equal(look(node).length, IDS.length - 1);
   }
@@ -167,7 +167,9 @@ Deno.test("reaping: answers do not count if the plan of the ring has changed sin
 });
 
 Deno.test("reaping: no era begins before everybody has durably reached the one before", () => {
-  /** Reaps while the other members answer at once: the eras that it asks them to reach. */
+  /**
+   * Reaps while the other members answer at once, and returns the eras that the node sends them.
+   */
   const erasOf = (boot: Partial<Boot>) => {
     const node = reaper({}, boot);
     for (const { id } of look(node)) {

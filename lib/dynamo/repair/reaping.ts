@@ -1,45 +1,33 @@
 /**
- * Reaping removes the tombstones of deleted keys. If a tombstone goes while an older copy of its
- * key exists, repair spreads that copy and the deleted value is back. So a tombstone goes only when
- * no older copy is on a member's disk, in its memory, or in a message that will still be accepted.
+ * Reaping removes the tombstones of deleted keys. A tombstone may go only when no older copy of its
+ * key is left, or repair would bring the deleted value back. Members are asked about their disks.
+ * Copies in memory and in messages expire instead, as the members advance a shared counter, the
+ * *era*. For the argument and an example, see "Reaping tombstones" in docs/design.md.
  *
- * Members can be asked about their disks. Copies in memory and in messages are made to expire
- * instead, by epoch-based reclamation (Fraser, 2004). All members share a number, the *era*
- * (docs/design.md#the-cores-words). A node raises the era only after every member has stored the
- * present one, so members are at most one era apart. A record travels with the era in which the
- * work that read it began, and is rejected two eras later (`Conversations.isOutdated`).
- *
- * The first owner of a key reaps its tombstone. It takes a batch of keys, a *round*, through three
- * steps. This file sends the requests, and `reap_answers.ts` answers them.
+ * The first owner of a key reaps its tombstone. This file is that owner's side: it scans the disk
+ * for tombstones, raises the era, and takes each batch of keys, a *round*, through three requests.
  *
  * 1. *Ask.* Each owner confirms that it holds exactly the tombstone, and each other member that it
- *    holds nothing. From then on they all watch the key for changes (`tombstone_watch.ts`).
- * 2. *Mark.* Three eras later, the copies that were under way have expired. Each member confirms
- *    that the key has not changed, so none of those copies was stored. The owners mark the
- *    tombstone, which hides it from anti-entropy.
- * 3. *Drop.* Each owner deletes the record, unless the record has changed. An owner that misses
- *    this step keeps a tombstone, never a value.
+ *    holds nothing. From then on, all members watch the key for changes.
+ * 2. *Mark.* Three eras later, each member confirms that the key has not changed. The owners mark
+ *    the tombstone, which hides it from anti-entropy.
+ * 3. *Drop.* Each owner deletes the record, unless the record has changed.
  *
- * Asking once would not be enough. For example, with the owners n1, n2 and n3:
- *
- * 1. A put sends the value v to the stand-in n4, and the network delays that message.
- * 2. The key is deleted, and n1 asks. The owners have the tombstone, and n4 has nothing.
- * 3. The message arrives, and n4 stores v with a hint. If the owners had dropped the tombstone,
- *    hinted handoff would bring v back.
- * 4. Instead, n4 reports the change in the mark step, and the tombstone stays. n4 does so even if
- *    it has handed v on and holds nothing again.
+ * `reap_answers.ts` answers these requests, and `tombstone_watch.ts` watches the keys.
+ * `Conversations.isOutdated` decides whether a copy has expired.
  *
  * Safety depends on no clock: the grace time, the length of an era and the lifetime of a watch only
  * decide how soon a tombstone goes. If a member is down, the round waits. If a member restarts or
- * the plan of the ring changes, the tombstones stay for the next pass over the disk.
+ * the plan of the ring changes, the tombstones stay for a later pass over the disk.
  *
- * The same steps shorten the clocks of live values. A clock gains an entry for each start of a node
- * that writes the key, and each time a stand-in coordinates a write. These entries, the version's
- * *past*, only tell older copies from newer ones, and after the mark step no older copy exists. So
- * the drop step clears the past, provided that the key was left alone for the whole round.
+ * The same steps shorten the clocks of live values. A clock gains an entry for each actor that
+ * writes the key, and a node has new actors after each start. These entries, the version's *past*,
+ * serve only to tell older copies from newer ones, and after the mark step no older copy exists. So
+ * the drop step clears the past, provided that the key has not changed during the round.
  *
- * A drop also removes the actor that is stored with the record. The next write of the key draws a
- * new actor, so no dot is issued twice.
+ * A drop also removes the actor that is stored with the record, so that no dot is issued twice. The
+ * next write of the key draws a new actor, unless its context covers all the dots that the old
+ * actor issued for the key (`records/former_actors.ts`).
  */
 import type { NodeContext } from "../node_context.ts";
 import { isDeleted } from "../records/stored_state.ts";
@@ -51,26 +39,29 @@ import { hexOf, recordDigest, type TreeHash } from "./merkle.ts";
 import { ReapAnswers } from "./reap_answers.ts";
 
 /**
- * Eras between a round's ask step and its mark step. Say that the ask step ends in era 7. A member
- * may be one era ahead, so an older copy that is under way was read in era 8 at the latest. Such a
- * copy is still accepted in era 9, and is rejected from era 10 on.
+ * The number of eras between a round's ask step and its mark step. Suppose that the ask step ends
+ * in era 7. A member may be one era ahead, so an older copy that is in transit was read in era 8 at
+ * the latest. Such a copy is still accepted in era 9, and is rejected from era 10 on.
  */
 const ERAS_TO_WAIT = 3;
-/** Each era costs a call to every member, so an era lasts at least this long for each peer. */
+/** The minimum length of an era, in ms per peer. Each era costs one call to every peer. */
 const ERA_MS_PER_MEMBER = 10;
 
-/** Keys that have passed the ask step together, and wait for the mark step. */
+/** A batch of keys that have passed the ask step of reaping, and wait for the mark step. */
 interface Round {
   readonly keys: ReadonlyMap<string, TreeHash>;
-  /** The plan of the ring under which every member was asked. */
+  /** The `planVersion` (a digest of the members and their tokens) under which the ask was sent. */
   readonly plan: string;
-  /** The highest era among the answers, or this node's era at the last answer if that is higher. */
+  /**
+   * The era from which the round's wait is counted: the highest era in the answers to the ask, or
+   * this node's era at the last answer if that is higher.
+   */
   readonly era: number;
-  /** The name under which each member watches the keys: see `TombstoneWatch.begin`. */
+  /** Each member's own name for the round, which the mark step sends back to that member. */
   readonly names: ReadonlyMap<NodeId, string>;
 }
 
-/** Collects the replies to one step: of all members, or for a drop only of the owners. */
+/** Collects the replies to one step of reaping: from all members, or for a drop from the owners. */
 export class ReapCall {
   readonly kind = "reap";
   readonly replies = new Map<NodeId, PeerReply & { readonly status: "reap" }>();
@@ -80,9 +71,11 @@ export class ReapCall {
     readonly step: "ask" | "mark" | "drop",
     readonly plan: string,
     readonly era: number,
-    /** The tombstones that are asked about. */
+    /**
+     * In an ask step, the keys that are asked about, with their records' digests. Otherwise empty.
+     */
     readonly keys: ReadonlyMap<string, TreeHash>,
-    /** The rounds that are to be marked. */
+    /** In a mark step, the rounds whose wait is over. Otherwise empty. */
     readonly rounds: readonly Round[],
     readonly waiting: Set<NodeId>,
   ) {}
@@ -92,13 +85,15 @@ const NO_KEYS: ReadonlyMap<string, TreeHash> = new Map();
 
 export class Reaping {
   readonly answers: ReapAnswers;
-  /** The page that is being read. */
+  /** The id of the disk scan that is looking for tombstones; null if there is none. */
   scan: number | null = null;
+  /** Where the next scan for tombstones resumes; null between two passes over the disk. */
   private cursor: KeyPlace | null = null;
+  /** The number of pages that the current search for tombstones may still read. */
   private pagesLeft = 0;
-  /** Tombstones for the next round. */
+  /** The keys that the scan has found for the next round, with their records' digests. */
   private found = new Map<string, TreeHash>();
-  /** Keys that are asked about or wait for their era. */
+  /** The keys that are in an ask step or a waiting round. The scan skips these keys. */
   private readonly underWay = new Set<string>();
   private rounds: readonly Round[] = [];
   /** True while the timer for the next era is set. */
@@ -115,25 +110,31 @@ export class Reaping {
     this.answers.own = this;
   }
 
-  /** Whether any tombstone is asked about, or waits for its era. */
+  /** True if any key is in the ask step of reaping, or waits for the mark step. */
   get hasRounds(): boolean {
     return this.underWay.size > 0;
   }
 
-  /** Abandons the rounds of earlier plans, because the members or owners may have changed. */
+  /**
+   * Abandons the rounds that began under another plan, since members or owners may have changed.
+   */
   onRing(): void {
     const { planVersion } = this.node.membership;
     this.giveUp(this.rounds.filter(({ plan }) => plan !== planVersion));
   }
 
-  /** Looks for tombstones now and then. */
+  /** Ends stale watches and searches the disk for tombstones, once in each `reapIntervalMs`. */
   onTick(): void {
     this.answers.forget();
     this.lookAgain();
     this.schedule("reap", this.node.config.reapIntervalMs);
   }
 
-  /** Advances the era and continues the scan. This timer is set again only while rounds wait. */
+  /**
+   * Sends the next mark step, which may raise the era, and continues an unfinished pass over the
+   * disk. The era timer is set again only while rounds wait, so a node without rounds raises no
+   * era.
+   */
   onEra(): void {
     this.markNext();
     if (this.cursor !== null) this.lookAgain();
@@ -151,7 +152,7 @@ export class Reaping {
     return Math.max(knobs.timeoutsPerEra * timeoutMs, ERA_MS_PER_MEMBER * peers.length);
   }
 
-  /** True if all peers seem up. Asking and marking need an answer from every member. */
+  /** True if all peers seem up. The ask and mark steps need an answer from every member. */
   private get canAskAll(): boolean {
     const { node } = this;
     return node.peers.every((peer) => node.liveness.isUp(peer));
@@ -164,7 +165,10 @@ export class Reaping {
     this.look();
   }
 
-  /** Looks at the next page of this disk, unless there is enough to do. */
+  /**
+   * Scans the next page of the disk for tombstones. Does nothing if a scan or an ask step is open,
+   * the disk is busy, a peer seems down, or the limit of pages or of waiting rounds is reached.
+   */
   private look(): void {
     const { node } = this;
     const isBusy = this.scan !== null || this.isAsking || node.disk.isBusy(node.out.now);
@@ -191,7 +195,10 @@ export class Reaping {
     if (id === this.scan) this.scan = null;
   }
 
-  /** Whether this node should reap the record: an old tombstone, or a value with a long clock. */
+  /**
+   * True if this node should begin to reap the record, which must be an old tombstone or a value
+   * with a long clock. Only the key's first owner reaps, and not while the key's range is moving.
+   */
   private isDue(record: StoredRecord): boolean {
     const { knobs, out, ring, self } = this.node;
     const { key, siblings, hintFor } = record;
@@ -203,12 +210,13 @@ export class Reaping {
     return ring.primaries(range)[0] === self && !out.guard("reap-unsettled", ring.isMoving(range));
   }
 
-  /** Whether the grace time of the tombstones is over. */
+  /** True if `tombstoneGraceMs` has passed since the newest of the tombstones was written. */
   private isOld(siblings: Siblings): boolean {
     const { node } = this;
     const graceUs = node.config.tombstoneGraceMs * MICROS_PER_MS;
     const ageUs = node.out.now - Math.max(...siblings.map(({ stampUs }) => stampUs));
-    // A time far in the future was made by a wrong clock, and would keep the tombstone for ever.
+    // A timestamp more than the grace time in the future comes from a wrong clock. Such a tombstone
+    // counts as old, or it might never be reaped.
     return ageUs >= graceUs || ageUs < -graceUs;
   }
 
@@ -228,9 +236,10 @@ export class Reaping {
   }
 
   /**
-   * Raises the era if every member has confirmed the present one, and sends `reap.mark` to all. The
-   * request also spreads the era and collects its confirmations, so it is sent even if no round is
-   * due. An era is longer than the timeout, so the previous such call has ended.
+   * Raises the era if every member has confirmed the present one, and sends `reap.mark` to all
+   * members. The request also spreads the era and collects its confirmations, so it is sent even if
+   * no round has waited long enough. An era lasts at least one timeout, so the previous `reap.mark`
+   * has been answered or has reached its timeout.
    */
   private markNext(): void {
     const { node } = this;
@@ -265,7 +274,9 @@ export class Reaping {
     return new ReapCall(out.nextId(), step, planVersion, era, keys, rounds, waiting);
   }
 
-  /** Sends a request to each member in `call.waiting`. This node answers its own directly. */
+  /**
+   * Sends a request to each peer in `call.waiting`, and answers this node's own request locally.
+   */
   private send(call: ReapCall, requestFor: (member: NodeId) => PeerRequest): void {
     const { node } = this;
     const conversation = node.conversations.add(call, { kind: "self" });
@@ -302,15 +313,18 @@ export class Reaping {
   }
 
   /**
-   * A member has refused or timed out, or the plan has changed. After a failed ask or drop, a later
-   * pass over the disk finds what is left here. After a failed mark, the rounds keep waiting.
+   * Ends a step of reaping after a member has refused or timed out, or the plan has changed. After
+   * a failed ask or drop, a later pass over the disk finds the tombstones that this node still has.
+   * After a failed mark, the rounds keep waiting.
    */
   onFailed(call: ReapCall): void {
     this.node.conversations.end(call.id);
     for (const key of call.keys.keys()) this.underWay.delete(key);
   }
 
-  /** Every member has said which tombstones must stay. */
+  /**
+   * Ends the ask step: the keys that no member has refused become a round, which waits for eras.
+   */
   private onAsked({ replies, keys, plan }: ReapCall): void {
     const names = new Map<NodeId, string>();
     let { era } = this.node.membership;
@@ -331,18 +345,20 @@ export class Reaping {
     this.isWaiting = true;
   }
 
-  /** Every member has confirmed the era. Drops the keys to which no member has objected. */
+  /**
+   * Ends the mark step: notes the era as confirmed, and drops the keys that no member has refused.
+   */
   private onMarked({ replies, rounds, plan, era }: ReapCall): void {
     const { node } = this;
-    // Peers answer only once the era is durable, but this node answers itself at once. If its own
-    // disk does not have the era yet, the next tick repeats the call.
+    // Peers confirm an era only once it is durable, but this node answers its own request at once.
+    // If this node's disk does not have the era yet, the next era timer repeats the mark step.
     if (node.out.guard("era-unsaved", (node.registry.durable.state.era ?? 0) < era)) return;
     this.reached = { era, plan };
     for (const round of rounds) {
       const left = new Map(round.keys);
       for (const [member, name] of round.names) {
         const answer = replies.get(member)?.rounds.find(([each]) => each === name);
-        // A member that has forgotten the round, as after a restart, vouches for none of its keys.
+        // If a member has forgotten the round, as after a restart, none of its keys is dropped.
         const refused = answer === undefined ? [...left.keys()] : answer[1];
         for (const key of refused) left.delete(key);
       }

@@ -1,4 +1,4 @@
-/** When tombstones may go: only when no older copy of the key can be anywhere. */
+/** Tests that a tombstone is reaped only when no older copy of its key can be anywhere. */
 import assert from "node:assert/strict";
 import {
   deleted,
@@ -80,10 +80,10 @@ Deno.test("reaping: a copy that a member keeps for nobody goes first, and then t
 Deno.test("reaping: an old value that passes through a member after its first answer keeps the tombstone", () => {
   const cluster = deleted();
   cluster.passEras(1);
-  // A slow coordinator has found no owner, and OUTSIDER keeps the old value for one …
+  // A slow coordinator has reached no owner, so OUTSIDER stores the old value with a hint.
   cluster.ask(OUTSIDER, SECOND, { ...OLD_COPY, hintFor: THIRD });
   assert.ok(cluster.keepers.includes(OUTSIDER));
-  // … and hands it on before it is asked again. Others may have read it meanwhile.
+  // OUTSIDER drops its copy before the mark step, but others may have read the value meanwhile.
   cluster.at(OUTSIDER).disk.delete(KEY);
   cluster.passEras(4);
   assert.deepEqual(cluster.keepers, [FIRST, SECOND, THIRD].toSorted());
@@ -105,7 +105,7 @@ Deno.test("reaping: a copy that was on its way all the time is refused", () => {
     }
   }
   assert.deepEqual(cluster.keepers, []);
-  // What was read since is taken, also from a member that has not heard of the latest era.
+  // A copy from era 2 is accepted, since its sender may not have heard of the latest era yet.
   assert.equal(cluster.ask(SECOND, THIRD, { ...OLD_COPY, era: 2 }).status, "stored");
 });
 
@@ -194,7 +194,7 @@ Deno.test("reaping: no tombstone goes while its range moves, nor if it has moved
   cluster.passEras(1);
   assert.deepEqual(cluster.calls(FIRST, "reap.ask"), []);
 
-  // Some member has heard of the plan after its first answer: it may have given an old value away.
+  // A member that hears of a move after its first answer may have handed an old value on.
   for (const informed of [[SECOND], [FIRST], [OUTSIDER], IDS]) {
     const half = deleted();
     half.passEras(2);
@@ -210,7 +210,7 @@ Deno.test("reaping: a member that has joined in between has to agree as well", (
   const member = { id: "n6", url: "http://n6", weight: 1 };
   membership.merge(changeBy({ kind: "join", member }, membership));
   moveRanges(membership);
-  // It holds an old value, and was not there when the others were asked.
+  // The new member n6 holds an old value, and was not a member when the others were asked.
   cluster.answer = ({ to, request }) => {
     if (to !== member.id) return undefined;
     const refused = request.method === "reap.ask" ? request.keys.map(([key]) => key) : [];
@@ -232,7 +232,8 @@ Deno.test("reaping: a range is listed only by nodes that know of its transfer", 
   const request = { method: "range.keys", start, end, epoch: 1, after: null } as const;
   const cluster = deleted();
   const refused = cluster.ask(THIRD, receiver, request);
-  // It would go on to agree under the plan that it knows, while the receiver has the old value.
+  // A sender that does not know of the move would go on agreeing to reap, although the receiver has
+  // the old value.
   assert.equal(refused.status === "error" && refused.error.code, "ring-moved");
   cluster.ask(THIRD, FIRST, { method: "membership", state: planned.state() });
   assert.equal(cluster.ask(THIRD, receiver, request).status, "keys");
@@ -260,11 +261,11 @@ Deno.test("reaping: a clock with many entries is forgotten in the same way, and 
   const other = new ReapCluster({ [FIRST]: short, [SECOND]: short, [THIRD]: short });
   other.passEras(4);
   assert.deepEqual([other.at(FIRST).disk.get(KEY)?.siblings, other.carried], [short, []]);
-  // An owner that missed it takes it from the others, and its actor must not go on either.
+  // An owner that missed the drop learns the short clock by repair, and forgets its actor too.
   cluster.at(SECOND).disk.set(KEY, { key: KEY, siblings: long, actor: clock[0]?.[0] as string });
   cluster.ask(SECOND, FIRST, { ...OLD_COPY, purpose: "repair", era: 3 });
   assert.deepEqual(cluster.at(SECOND).disk.get(KEY), { key: KEY, siblings: OLD });
-  // So does one that knows its past by single dots. Otherwise the trees would differ for ever.
+  // An owner whose version has single dots forgets them too, or the trees would differ for ever.
   const dotted: Siblings = [{ ...version as Siblings[number], dots: [["b", 2]] }];
   cluster.at(SECOND).disk.set(KEY, { key: KEY, siblings: dotted });
   cluster.ask(SECOND, FIRST, { ...OLD_COPY, purpose: "repair", era: 3 });

@@ -1,19 +1,20 @@
 /**
- * What a member remembers of the keys that are being reaped (`reaping.ts`). Every change of this
- * node's records passes through here on its way to the Merkle trees. A key has one of three states:
+ * Watches the keys that are being reaped (`reaping.ts`), so that a member can tell whether a key
+ * has changed since the ask step. Every change of this node's records passes through
+ * `TombstoneWatch` on its way to the Merkle trees. A key under watch has one of three states:
  *
  * - `watched`: the record has not changed since the ask step.
  * - `marked`: the tombstone is on the disk, but is hidden from the tree and its lists of keys.
  * - `dropped`: the tombstone is deleted, and is ignored if a repair brings it again.
  *
- * The last two exist because owners do not drop at the same moment. Without them:
+ * `marked` and `dropped` exist because owners do not drop at the same moment. Without these states:
  *
  * 1. n1 drops the tombstone, while n2 still has it.
  * 2. Anti-entropy finds the difference, and copies the tombstone back to n1.
  * 3. n2 drops the tombstone, and gets it back from n1. The round has removed nothing.
  *
- * Any other change of the record ends the watch, in every state. Watches are only in memory. Losing
- * one is safe: at worst the tombstone stays for a later round.
+ * Apart from the drop of a marked tombstone, any change of the record ends the watch. Watches are
+ * only in memory. Losing a watch is safe: at worst the tombstone stays for a later round.
  */
 import type { Micros } from "../types/ids.ts";
 import type { StoredRecord } from "../types/records.ts";
@@ -21,7 +22,10 @@ import { sameSiblings, type Siblings } from "../versions/versions.ts";
 
 interface Watched {
   readonly round: string;
-  /** The tombstone. Empty if the key has a value, or if this node does not own the key. */
+  /**
+   * The key's tombstone, once `onAsk` has read it. Stays empty if the key has a value, or if this
+   * node does not own the key.
+   */
   readonly tombstone: Siblings;
   state: "watched" | "marked" | "dropped";
 }
@@ -31,7 +35,7 @@ interface Round {
   readonly keys: readonly string[];
 }
 
-/** The Merkle trees of this node. */
+/** The part of `TreeKeeper` that keeps the Merkle trees in step with the records. */
 interface Trees {
   onChange(key: string, before: Siblings, after: Siblings): void;
   onUnknownChange(key: string): void;
@@ -42,25 +46,26 @@ const NOTHING: Siblings = [];
 export class TombstoneWatch {
   private readonly keys = new Map<string, Watched>();
   private readonly rounds = new Map<string, Round>();
-  /** Keys in all rounds together. */
+  /** The total number of keys in `rounds`, including keys whose watch has ended since. */
   private asked = 0;
 
-  /** `trees` is null where anti-entropy is off. */
+  /** `trees` is null if anti-entropy is off. At most `watchedMax` keys are watched at once. */
   constructor(private readonly trees: Trees | null, private readonly watchedMax: number) {}
 
   // What is asked ---------------------------------------------------------------------------------
 
-  /** Whether this many more keys can be watched. */
+  /** True if the given number of further keys can be watched without exceeding `watchedMax`. */
   hasRoom(keys: number): boolean {
     return this.asked + keys <= this.watchedMax;
   }
 
   /**
-   * Begins to watch these keys, and ends earlier watches of them. `round` must be a name that was
-   * never used before. If a duplicate of a request got the same name:
+   * Begins to watch the keys for a round of reaping, and ends any earlier watches of these keys.
+   * `round` must be a name that was never used before. If a duplicate of a request got the same
+   * name, this could happen:
    *
    * 1. n1 asks n4, which holds nothing and begins to watch.
-   * 2. n4 stores an old value, which ends the watch. It sends the value on and drops its copy.
+   * 2. n4 stores an old value, which ends the watch. n4 sends the value on and drops its copy.
    * 3. A duplicate of n1's request arrives, and begins the watch again.
    * 4. In the mark step, n4 wrongly tells n1 that the key has not changed.
    */
@@ -73,7 +78,7 @@ export class TombstoneWatch {
     }
   }
 
-  /** The key holds this tombstone and nothing else. */
+  /** Remembers the tombstone that was read for a watched key, so that it can be marked later. */
   noteTombstone(round: string, key: string, tombstone: Siblings): void {
     if (this.isUnchanged(round, key)) this.keys.set(key, { round, tombstone, state: "watched" });
   }
@@ -83,17 +88,17 @@ export class TombstoneWatch {
     if (this.isUnchanged(round, key)) this.keys.delete(key);
   }
 
-  /** The keys of the round; undefined where it was forgotten. */
+  /** Returns the keys that a round began to watch; undefined if the round has been forgotten. */
   keysOf(round: string): readonly string[] | undefined {
     return this.rounds.get(round)?.keys;
   }
 
-  /** Whether nothing of the key has changed since the round asked for it. */
+  /** True if the round still watches the key, so the record has not changed except by its drop. */
   isUnchanged(round: string, key: string): boolean {
     return this.keys.get(key)?.round === round;
   }
 
-  /** Marks the tombstone of a watched key. */
+  /** Marks the key's tombstone, if one is being watched, and takes it out of the Merkle tree. */
   mark(key: string): void {
     const watched = this.keys.get(key);
     if (watched?.state !== "watched" || watched.tombstone.length === 0) return;
@@ -102,11 +107,12 @@ export class TombstoneWatch {
   }
 
   /**
-   * Forgets rounds that began before `since`, and rounds without a watched key.
+   * Forgets the rounds that began before `since`, and the rounds that have no watched key left.
    *
-   * The second rule keeps reaping from starving. A tombstone that one member refuses is asked about
-   * again and again, and each new round takes the key from the previous one. If the emptied rounds
-   * counted towards `watchedMax`, some member would always be full, and would refuse every key.
+   * Without the second rule, reaping could starve. A tombstone that one member refuses is asked
+   * about again and again, and each new round takes the key from the previous round. If the emptied
+   * rounds counted towards `watchedMax`, they could fill a member's limit, and that member would
+   * refuse every key.
    */
   forget(since: Micros): void {
     for (const [name, { since: began, keys }] of this.rounds) {
@@ -117,7 +123,9 @@ export class TombstoneWatch {
     }
   }
 
-  /** Ends the watch of the key. A marked tombstone that is still here belongs to the tree again. */
+  /**
+   * Ends the key's watch. A tombstone that was marked but not dropped returns to the Merkle tree.
+   */
   private release(key: string): void {
     const watched = this.keys.get(key);
     this.keys.delete(key);
@@ -126,7 +134,7 @@ export class TombstoneWatch {
 
   // What becomes of the records -------------------------------------------------------------------
 
-  /** A record was committed (or removed, which leaves no siblings). */
+  /** Updates the key's watch and the Merkle tree after a commit. `after` is empty for a removal. */
   onCommitted(key: string, before: Siblings, after: Siblings): void {
     const watched = this.keys.get(key);
     const isInTree = watched === undefined || watched.state === "watched";
@@ -136,24 +144,30 @@ export class TombstoneWatch {
     }
     if (watched !== undefined) this.keys.delete(key);
     this.trees?.onChange(key, isInTree ? before : NOTHING, after);
-    // A scan that builds the tree may have missed the removed record before this call came. The
-    // change above then takes out a digest that was never put in, so the leaf is read again.
+    // A scan that builds the tree may have missed the removed record before this removal was
+    // reported. The tree has then xored out a digest that it never had, so the leaf is read again.
     if (after.length === 0) this.trees?.onUnknownChange(key);
   }
 
-  /** The key's record on the disk is unknown, as after a failed store. That counts as a change. */
+  /**
+   * Handles a key whose record on the disk is unknown, as after a failed store or damage. That
+   * counts as a change: the watch ends, and the key's leaf is read again.
+   */
   onUnknownChange(key: string): void {
     this.keys.delete(key);
     this.trees?.onUnknownChange(key);
   }
 
-  /** Whether a repair brings back what was marked and dropped here. */
+  /** True if this node has dropped exactly this tombstone of the key, and still remembers that. */
   isReaped(key: string, siblings: Siblings): boolean {
     const watched = this.keys.get(key);
     return watched?.state === "dropped" && sameSiblings(watched.tombstone, siblings);
   }
 
-  /** Leaves out marked tombstones, and the empty records that stand for lost ones. */
+  /**
+   * Returns the records that anti-entropy may see. Leaves out marked and dropped tombstones, and
+   * the empty records that stand for lost records.
+   */
   visible(records: readonly StoredRecord[]): readonly StoredRecord[] {
     return records.filter(({ key, isLost }) =>
       !isLost && (this.keys.get(key)?.state ?? "watched") === "watched"

@@ -8,7 +8,9 @@ const TOMBSTONE: Siblings = [
 ];
 const VALUE: Siblings = [{ value: "eA==", contentType: "", dot: ["b", 1], clock: [], stampUs: 0 }];
 
-/** A watch that was asked about the keys a, b and c, of which a holds a tombstone. */
+/**
+ * Returns a watch of the keys a, b and c, and a log of its calls to the trees. a has a tombstone.
+ */
 function watching() {
   const told: unknown[] = [];
   const watch = new TombstoneWatch({

@@ -1,10 +1,11 @@
 /**
  * Keeps a Merkle tree for each range that this node owns. The trees are in memory, so a background
- * scan builds them at the start, and again when the boundaries of ranges change. If only the owners
- * change, just the newly owned ranges are read.
+ * scan builds them when the node starts, and again when the range boundaries change. If only the
+ * owners of ranges change, just the newly owned ranges are read.
  *
  * A leaf must contain the digest of each of its records exactly once. A change xors the old digest
- * out and the new one in, so one missed or repeated change leaves the leaf wrong from then on.
+ * out and the new one in, so one missed or repeated change leaves the leaf wrong until it is
+ * reread.
  *
  * Sometimes the old digest is unknown: a failed store may have reached the disk, or a damaged
  * record was replaced. The leaf is then *dirty*, and is recomputed from the disk (`leaf_check.ts`).
@@ -21,34 +22,40 @@ import { FAN_OUT, MerkleTree, recordDigest } from "./merkle.ts";
 
 export class TreeKeeper {
   private readonly trees = new Map<number, MerkleTree>();
+  /** The id of the latest scan that builds the trees; null before the start or after a failure. */
   private scan: number | null = null;
+  /** While the trees are being built, the last place that the scan has read; null at the start. */
   private cursor: KeyPlace | null = null;
   /**
-   * Keys that changed before the building scan reached them; null once that scan has ended. A page
-   * is not a snapshot, so the scan might see either version of such a key. For example:
+   * The keys that changed before the scan that builds the trees reached them. Null once that scan
+   * has ended. A page is not a snapshot, so the scan might see either version of such a key, and
+   * must skip it. For example:
    *
-   * 1. k changes from v1 to v2 ahead of the cursor. v1 was never entered, so only v2 is xored in.
+   * 1. Key k changes from v1 to v2 ahead of the cursor. v1 is not in the tree, so only v2 is xored
+   *    in.
    * 2. k changes to v3. k is in this set, so v2 is xored out and v3 in, as usual.
    * 3. The scan reaches k and skips it, whichever version it has read.
    */
   private changedAhead: Set<string> | null = new Set();
-  /** Dirty leaves, as `range/leaf`. */
+  /** The leaves whose hash may be wrong, and that wait to be reread. Each is named `range/leaf`. */
   private readonly dirty = new Set<string>();
   /**
    * Leaves in which a scan has skipped a damaged record, as `range/leaf`. The next change makes
    * such a leaf dirty, because replacing that record may xor out a digest that the leaf lacks.
    */
   private readonly incomplete = new Set<string>();
-  /** Ranges that became this node's own and were not read from its disk yet. */
+  /** The ranges that this node has newly come to own, and has not yet read from its disk. */
   private readonly unread = new Set<number>();
   private checking: LeafCheck | null = null;
-  /** The range that the scrub looked at last. */
+  /** The range whose scrub began last; -1 before the first scrub. */
   private scrubbed = -1;
 
-  /** The ring for which the trees have to be built again. */
+  /**
+   * The latest ring, while its trees wait to be rebuilt after a change of boundaries; else null.
+   */
   private nextRing: Ring | null = null;
 
-  /** `page`: how many records a scan reads at once. */
+  /** `page` is the most records that one disk scan reads. */
   constructor(
     private ring: Ring,
     private readonly self: NodeId,
@@ -61,15 +68,16 @@ export class TreeKeeper {
   }
 
   /**
-   * Follows a change of the ring. New boundaries need new trees, but rings change in bursts, so the
-   * rebuild waits for the next `resume`. Until then no tree can be compared.
+   * Follows a change of the ring. New range boundaries need new trees, but rings change in bursts,
+   * so the rebuild waits for the next `resume`. No tree can be compared until the rebuild has
+   * ended.
    */
   onRing(before: Ring, after: Ring): void {
     if (this.nextRing !== null || before.grid !== after.grid) this.nextRing = after;
     else this.adopt(after);
   }
 
-  /** The same ranges with other owners: only what is newly owned has to be read. */
+  /** Adopts a ring with the same range boundaries, and queues the newly owned ranges to be read. */
   private adopt(ring: Ring): void {
     this.ring = ring;
     const before = new Map(this.trees);
@@ -92,34 +100,37 @@ export class TreeKeeper {
     this.start(out);
   }
 
-  /** Whether all trees are built for the current ring. Single leaves may still be dirty. */
+  /** True if all trees are built for the current ring. Single leaves may still be dirty. */
   get ready(): boolean {
     return this.changedAhead === null && this.nextRing === null && this.unread.size === 0;
   }
 
   /**
-   * Whether the trees are ready, and no dirty leaf waits or is being read. A scrub may be running.
+   * True if the trees are ready, and no dirty leaf waits or is being read. A scrub may be running.
    */
   get isSure(): boolean {
     return this.ready && this.dirty.size === 0 && this.checking?.isWhole !== false;
   }
 
-  /** The scan that a scrub, or the check of a leaf, waits for. */
+  /** The id of the disk scan that is rereading a range or a dirty leaf; null if there is none. */
   get checkScan(): number | null {
     return this.checking?.scan ?? null;
   }
 
-  /** The range's tree; undefined if this node does not own the range, or has another grid. */
+  /**
+   * Returns the range's tree. Returns undefined if this node does not own the range, if `grid`
+   * names other range boundaries than the trees have, or if a rebuild is pending.
+   */
   tree(grid: string, range: number): MerkleTree | undefined {
     return this.isFor(grid) ? this.trees.get(range) : undefined;
   }
 
-  /** Whether the trees have these range boundaries (`Ring.grid`), and no rebuild is pending. */
+  /** True if the trees have the given range boundaries (`Ring.grid`), and no rebuild is pending. */
   isFor(grid: string): boolean {
     return this.nextRing === null && this.ring.grid === grid;
   }
 
-  /** Owned ranges, in ring order. */
+  /** The ranges that this node owns and keeps a tree for, in ring order. */
   get ranges(): number[] {
     return [...this.trees.keys()];
   }
@@ -128,7 +139,7 @@ export class TreeKeeper {
     this.scan = out.scan("trees", {}, null, this.page);
   }
 
-  /** A record of the key was committed. */
+  /** Replaces the digest of the key's old siblings in its tree with that of the new siblings. */
   onChange(key: string, before: Siblings, after: Siblings): void {
     const range = this.ring.rangeOfKey(key);
     const tree = this.trees.get(range);
@@ -150,13 +161,13 @@ export class TreeKeeper {
     if (leaf !== undefined) this.dirty.add(leaf);
   }
 
-  /** A scan has left out the record at the position, as the disk's copy is damaged. */
+  /** Notes that a scan has met a damaged record, whose digest its leaf may therefore lack. */
   onUnreadable(position: Position): void {
     const leaf = this.leafOf(position);
     if (leaf !== undefined) this.incomplete.add(leaf);
   }
 
-  /** The position's leaf, as `range/leaf`; undefined where this node does not own the range. */
+  /** Returns the position's leaf as `range/leaf`; undefined if this node does not own the range. */
   private leafOf(position: Position): string | undefined {
     const range = this.ring.rangeAt(position);
     const tree = this.trees.get(range);
@@ -187,7 +198,7 @@ export class TreeKeeper {
     else this.changedAhead = null;
   }
 
-  /** A page could not be read. `resume` tries again, unless the page was part of a scrub. */
+  /** Handles a page that could not be read. `resume` tries again, unless the page was a scrub's. */
   onScanFailed(id: number): void {
     if (id === this.checking?.scan) {
       const { range, first, isWhole } = this.checking;
@@ -197,7 +208,10 @@ export class TreeKeeper {
     if (id === this.scan) this.scan = null;
   }
 
-  /** Continues what a failing disk has interrupted, and reads dirty leaves. */
+  /**
+   * Continues the trees' pending work: rebuilds the trees after a change of range boundaries,
+   * retries a failed page of the build, or reads newly owned ranges and dirty leaves.
+   */
   resume(out: Outbox): void {
     if (this.nextRing !== null) this.replant(this.nextRing, out);
     else if (this.changedAhead === null) this.reread(out);
@@ -205,7 +219,8 @@ export class TreeKeeper {
   }
 
   /**
-   * Reads the next owned range again, whether or not anything is dirty; true when it could begin.
+   * Begins to reread the next owned range from the disk, whether or not a leaf is dirty. Returns
+   * false if the trees are not ready, another check is running, or this node owns no range.
    */
   scrub(out: Outbox): boolean {
     if (!this.ready || this.checking !== null) return false;
@@ -221,7 +236,7 @@ export class TreeKeeper {
     if (this.checking !== null) return;
     const [unread] = this.unread;
     if (unread !== undefined) this.checkWhole(unread, out);
-    // Leaves of ranges that were given up begin no check, and must not hold up the others.
+    // A dirty leaf of a range that is no longer owned begins no check, so the loop tries the next.
     for (const dirty of this.dirty) {
       if (this.checking !== null) return;
       this.dirty.delete(dirty);
@@ -279,7 +294,7 @@ export class TreeKeeper {
   }
 }
 
-/** Takes the record's old siblings out of the tree and the new ones in; returns their leaf. */
+/** Takes a record's old siblings out of the tree and puts the new ones in. Returns the leaf. */
 function toggle(
   tree: MerkleTree,
   position: Position,

@@ -1,6 +1,4 @@
-/**
- * Trees while ranges change owners: only newly owned ranges are read, and all roots are correct.
- */
+/** Tests that the Merkle trees stay correct, and that only newly owned ranges are read again. */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
 import { PlaceIndex } from "../../simulation/world/place_index.ts";
@@ -34,15 +32,15 @@ function record(key: string, counter = 1): StoredRecord {
   return { key, siblings: [sibling] };
 }
 
-/** A disk, and the scans of it. */
+/** A fake disk that holds records and answers the scans of a `TreeKeeper`. */
 class Disk {
   readonly records = new Map<string, StoredRecord>();
   readonly out = new Outbox();
   readonly scanned: string[] = [];
-  /** Where the scans of single ranges end. */
+  /** The end position of each scan that had one. */
   readonly ends: string[] = [];
   scansPastCaches = 0;
-  /** Records in a page of a scan, at most. */
+  /** The most records that the fake disk returns in one page. */
   pageMax = Infinity;
   readonly observed: Observation[] = [];
   private readonly effects: Effect[] = [];
@@ -80,14 +78,14 @@ class Disk {
     }
   }
 
-  /** The disk can read nothing that was asked for. */
+  /** Fails all pending scans. */
   failScans(): void {
     for (const effect of this.effects.splice(0)) {
       if (effect.kind === "scan") this.keeper.onScanFailed(effect.id);
     }
   }
 
-  /** The correct root of each range. */
+  /** Returns the correct root of each range, or undefined for a range that `self` does not own. */
   rootsOf(ring: Ring, self: string): (string | undefined)[] {
     return Array.from({ length: ring.rangeCount }, (_, range) => {
       if (!ring.primaries(range).includes(self)) return undefined;
@@ -139,7 +137,7 @@ Deno.test("trees: each newly owned range is read once, before any exchange of it
   const dirty = [...disk.records.keys()]
     .find((key) => after.primariesOfKey(key).includes("n4")) as string;
   disk.keeper.onUnknownChange(dirty);
-  // One look after the other finds the first scan still under way.
+  // Further calls of `resume` must not begin a second scan while the first one is running.
   for (let looks = 0; looks < 3; looks++) disk.keeper.resume(disk.out);
   disk.answerScans();
   assert.ok(disk.keeper.ready);
@@ -259,7 +257,7 @@ Deno.test("trees: writes before and behind the first scan are entered once, page
   for (let scan = effects.shift(); scan?.kind === "scan"; scan = effects.shift()) {
     assert.equal(scan.after?.position ?? "", after);
     const page = all().filter(({ position }) => position > after).slice(0, 40);
-    // Some were read already, some are in this page, some come later, and one is new.
+    // Change keys before, in and after the page that is being read, and add a new key.
     for (const [i, { key }] of all().entries()) if (i % 7 === 0) disk.store(key, counter);
     disk.store(`new-${counter++}`, 1);
     const last = page.length < 40 ? null : page.at(-1) ?? null;
