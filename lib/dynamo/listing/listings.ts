@@ -1,11 +1,14 @@
 /**
- * Lists keys, which the paper's Dynamo cannot do. There is no index: a listing walks the ring from zero to
- * the top, and reads every record on its way.
+ * Lists keys, which the paper's Dynamo cannot do. There is no index of keys by name: a listing
+ * walks the ring from position zero to the top, and reads every record on its way.
  *
- * A *page* is what one request of a client gets. It covers a span of the ring, and the next page starts
- * where it ends. So no key comes twice, whatever happens to the members, and no node remembers a listing.
- * The node that is asked reads the page in *slices*, one after the other. A slice lies within one range, and
- * is read from R replicas. Each of them may stop early, so the slice ends where the shortest answer does.
+ * A *page* is the answer to one request of a client. A page covers a span of the ring, and the next
+ * page starts where that span ends. So no key is listed twice, however the members change, and no
+ * node has to remember a listing.
+ *
+ * The node that the client asks reads the page in *slices*, one after the other. A slice lies
+ * within one range, and needs the answers of R replicas. Each replica may stop early, so the slice
+ * ends where the shortest answer ends.
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -28,9 +31,11 @@ type Slice = Conversation<SliceCoordinator>;
 export class Listings {
   readonly scans: SliceScans;
   /**
-   * The nodes that were lately among the first to answer. A scan costs far more than a get, so a slice asks
-   * only R owners if it knows so many quick ones. They are forgotten after each timeout, and found again
-   * by asking all.
+   * The nodes whose answers have recently arrived in time for a slice. A scan costs far more than a
+   * get, so a slice asks only max(R, PR) owners if that many are in this set and no stand-in is
+   * needed. A node leaves the set when it fails, is late or is full. The set is cleared when the
+   * ring changes, and at a page's start if `timeoutMs` has passed since `quickSince`. The next
+   * slice then asks N nodes, and finds the quick ones again.
    */
   private readonly quick = new Set<NodeId>();
   private quickSince: Micros = 0;
@@ -76,7 +81,7 @@ export class Listings {
     this.onProgress(slice);
   }
 
-  /** Asks the first N healthy nodes, as a get does. */
+  /** Asks the first N healthy nodes for the slice, as a get does. No node is asked twice. */
   private askAll(slice: Slice): void {
     const places = slice.coordinator.placement.first(this.node.liveness.health);
     for (const { node } of places) this.ask(slice, node);
@@ -94,7 +99,10 @@ export class Listings {
     this.replace(slice, self);
   }
 
-  /** The node has failed, is late or is full: all others are asked, and a stand-in for it. */
+  /**
+   * Makes up for a node that has failed, is late or has a full disk. Asks the rest of the first N
+   * healthy nodes for the slice, and under a sloppy quorum also a stand-in.
+   */
   private replace(slice: Slice, node: NodeId): void {
     this.quick.delete(node);
     this.askAll(slice);
@@ -102,13 +110,13 @@ export class Listings {
     if (standIn !== undefined) this.ask(slice, standIn.node);
   }
 
-  /** A peer asks for this node's part of a slice. */
+  /** Handles a peer's request for the keys that this node holds in a slice. */
   onAsked(id: number, request: SliceRequest): void {
     const error = this.scans.start({ request: id }, request);
     if (error !== null) this.node.out.refuse(id, error);
   }
 
-  /** This node has read its part of a slice. */
+  /** Passes the result of a local scan to the peer that asked, or to this node's own slice. */
   answer(asker: Asker, reply: SliceReply | ErrorReply): void {
     if ("request" in asker) return this.node.out.respond(asker.request, reply);
     const slice = this.node.conversations.find(asker.conversation, SliceCoordinator);
@@ -148,10 +156,12 @@ export class Listings {
   private onProgress(slice: Slice): void {
     const { conversations, ownership } = this.node;
     const { id, verdict, isHopeless, register, request } = slice.coordinator;
-    // After two eras, an early answer may have a value whose tombstone a late one has forgotten.
+    // A slice that is two eras old begins again. An early answer may hold a deleted value whose
+    // tombstone was reaped before a later answer, so the merge would list a deleted key.
     if (conversations.hasOutdated(id)) this.readNextSlice(slice);
     else if (verdict !== null) this.onEnough(slice, verdict === "in-doubt");
-    // The slice begins anew under the new owners, so an owner and its successor never both count.
+    // If the range's register has changed, the slice begins again. Otherwise an owner and its
+    // successor could both count towards R.
     else if (register !== ownership.registerNameAt(request.start)) this.readNextSlice(slice);
     else if (isHopeless) this.finish(slice);
   }
@@ -175,8 +185,9 @@ export class Listings {
   }
 
   /**
-   * Answers with the slices that were read. If a later one has failed, the page ends before it. The next
-   * page begins with that slice, and is an error if it fails again.
+   * Answers the client with the slices that were read. If a slice has failed, the page ends before
+   * that slice, and the client's next page begins with it. The answer is an error only if the
+   * page's first slice has failed, or if this node refuses all requests.
    */
   finish(slice: Slice): void {
     const { conversations, removal, requests, ring } = this.node;

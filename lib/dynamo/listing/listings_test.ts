@@ -59,7 +59,7 @@ class Listed extends ReplicaCluster {
     for (const id of ids) this.at(id).disk.set(key, { key, siblings, ...more });
   }
 
-  /** The answer, after as much time as it takes. */
+  /** Requests one page from the node `id`, and advances time until the answer arrives. */
   page(given: Partial<ListRequest> = {}, id = "n1") {
     const node = this.at(id);
     const request = { method: "list", prefix: "", start: ZERO, limit: 1_000, ...given } as const;
@@ -74,7 +74,7 @@ class Listed extends ReplicaCluster {
     throw new Error("no answer within the timeout");
   }
 
-  /** Each page at another node. */
+  /** Returns all pages of a listing. The nodes that are up take turns to serve the pages. */
   pages(given: Partial<ListRequest> = {}) {
     const up = IDS.filter((id) => !this.down.has(id));
     const pages = [];
@@ -91,7 +91,7 @@ class Listed extends ReplicaCluster {
     return this.pages(given).flatMap(({ keys }) => keys);
   }
 
-  /** The page that starts at k0, from a node that does not own it. */
+  /** Returns the page that starts at the key k0, requested from a node that does not own k0. */
   pageAtKey(given: Partial<ListRequest> = {}) {
     return this.page({ start: positionOf("k0"), ...given }, this.strangerTo("k0"));
   }

@@ -1,4 +1,4 @@
-/** A page of a listing while it is filled, slice by slice. */
+/** Collects the keys for one page of a listing, slice by slice, and decides where the page ends. */
 import type { ResolvedOptions } from "../requests/request_options.ts";
 import type { Position } from "../ring/position.ts";
 import { positionBetween } from "../ring/span.ts";
@@ -6,13 +6,16 @@ import { type Micros, MICROS_PER_MS } from "../types/ids.ts";
 import type { ListedSlice, ListReply, ListRequest } from "../types/listing.ts";
 import type { KeyPlace } from "../types/records.ts";
 
-/** A page takes no further slice after this many records, even if none of them had the prefix. */
+/** A page reads no further slice once it has examined this many records, even if none matched. */
 const WORK_MAX = 10_000;
-/** The calls of a slice cost about as much as this many records. A ring may have 65,536 empty ranges. */
+/**
+ * A slice counts as at least this many examined records, which is about what its calls cost.
+ * Without the minimum, one page could read all 65,536 ranges of an empty ring.
+ */
 const SLICE_WORK_MIN = 32;
 
 export class Page {
-  /** Where the next slice starts; null at the top of the ring. */
+  /** The position at which the next slice starts; null once the top of the ring is reached. */
   next: Position | null;
   private readonly keys: string[] = [];
   private readonly slices: ListedSlice[] = [];
@@ -41,13 +44,20 @@ export class Page {
     return Math.max(1, this.options.timeoutMs - spentMs);
   }
 
-  /** Every slice gets at least half of the request's time. */
+  /**
+   * True if the page should read no further slice: the ring has ended, the page has enough keys, it
+   * has examined `WORK_MAX` records, or half of its timeout has passed. A slice that began later
+   * might not finish in time.
+   */
   isDone(now: Micros): boolean {
     return this.next === null || this.keysLeft <= 0 || this.work >= WORK_MAX ||
       this.leftMs(now) <= this.options.timeoutMs / 2;
   }
 
-  /** Adds as many of the slice's keys as fit. A cursor is a position, so keys with equal MD5 stay together. */
+  /**
+   * Adds the slice's keys up to the page's limit, and moves `next` past them. Keys with the same
+   * MD5 stay on one page even if that exceeds the limit, because a cursor is only a position.
+   */
   add(slice: ListedSlice, found: readonly KeyPlace[], examined: number): void {
     const last = found[this.keysLeft - 1]?.position;
     const taken = found.filter(({ position }) => last === undefined || position <= last);

@@ -1,8 +1,9 @@
 /**
- * One slice of a listing, coordinated. A slice says "absent" of every key that it leaves out, so it needs
- * the answers that a get needs for that (`get_coordinator.ts`).
+ * Counts and merges the replicas' answers for one slice of a listing, which is a span within one
+ * range. A slice implies that every key it leaves out is absent. So a slice needs the same answers
+ * that a get needs to call a key absent (`requests/get_coordinator.ts`).
  *
- * Pure bookkeeping: `Listings` sends, this decides.
+ * `SliceCoordinator` only decides, and `Listings` sends the requests.
  */
 import type { Placement } from "../ring/placement.ts";
 import { md5Of, positionAfter } from "../ring/position.ts";
@@ -19,7 +20,10 @@ import type { Page } from "./page.ts";
 export class SliceCoordinator {
   readonly kind = "slice";
   readonly asked: NodeId[] = [];
-  /** Nodes that were silent for too long. They are not waited for, but their answers still count. */
+  /**
+   * The nodes that have been silent for too long. The slice can succeed without waiting for a late
+   * node, but that node's answer still counts if it arrives.
+   */
   readonly late = new Set<NodeId>();
   readonly replies = new Map<NodeId, SliceReply>();
   readonly failures = new Map<NodeId, DynamoError>();
@@ -28,7 +32,7 @@ export class SliceCoordinator {
     readonly id: number,
     readonly page: Page,
     readonly request: SliceRequest,
-    /** The range's register when the slice began. */
+    /** The range's register, as text, when the slice began. If it changes, the slice restarts. */
     readonly register: string,
     readonly placement: Placement,
   ) {}
@@ -38,9 +42,12 @@ export class SliceCoordinator {
   }
 
   /**
-   * The nodes whose answers count. A removed node that has not heard of it goes on as an owner. A get is
-   * safe from it because owners coordinate, and either refuse it or ignore it (`removal.ts`). Any node
-   * coordinates a listing, so the replicas tell it of removals.
+   * The nodes that have answered, except those that some answer reports as removed.
+   *
+   * A removed node goes on acting as an owner until it hears of its removal. A get is normally
+   * coordinated by an owner, which ignores a node that it knows to be removed
+   * (`membership/removal.ts`). But any node can coordinate a listing, and may not know of the
+   * removal. So the replicas report removed owners in their answers.
    */
   get answerers(): NodeId[] {
     const removed = [...this.replies.values()].flatMap((reply) => reply.removed);
@@ -48,22 +55,26 @@ export class SliceCoordinator {
   }
 
   /**
-   * What the answers so far are good for; null if for nothing yet.
+   * Says whether the answers so far are enough for the slice: "sure" if they are, and null if not.
    *
-   * If too many owners are full, a get cannot say "absent". But an operator needs a listing just then, to
-   * find what to delete. So the slice is given, and is marked as in doubt.
+   * The verdict is "in-doubt" if the answers are enough only when owners with a full disk count
+   * too. A full owner may have refused keys, so a get could not call a key absent. But an operator
+   * needs a listing just then, to find keys to delete. So the slice is returned, and is marked as
+   * in doubt.
    */
   get verdict(): "sure" | "in-doubt" | null {
     if (this.hasFailed("range-lost")) return null;
     const { answerers, request, page: { options: { r, pr } } } = this;
     const owners = answerers.filter((node) => request.owners.includes(node));
     const sure = owners.filter((node) => !this.replies.get(node)?.isFull);
-    // A stand-in may keep writes that these owners lack, and a get might find them.
+    // Unless a node is late, wait for the stand-ins that were asked. A stand-in may hold writes
+    // that the owners lack, and that a get might find.
     const awaitsStandIn = this.late.size === 0 &&
       this.silent.some((node) => !request.owners.includes(node));
     if (sure.length >= Math.max(r, pr)) return awaitsStandIn ? null : "sure";
-    // A stand-in has few of the range's keys, so it counts only when nothing better is to be expected. It
-    // never counts for an owner that would answer a get, and merely does not list.
+    // A stand-in has few of the range's keys, so it counts only once no answer is expected from a
+    // node that is not late. No stand-in counts if an owner has refused because it is overloaded or
+    // its release cannot list keys: that owner might still answer a get.
     if (this.silent.some((node) => !this.late.has(node))) return null;
     const isAvoidable = this.hasFailed("unknown-method") || this.hasFailed("overloaded");
     const standIns = isAvoidable ? 0 : answerers.length - owners.length;
@@ -72,6 +83,7 @@ export class SliceCoordinator {
     return owners.length >= ownersNeeded ? "in-doubt" : null;
   }
 
+  /** True if waiting cannot help: every asked node has answered or failed, or the range is lost. */
   get isHopeless(): boolean {
     return this.silent.length === 0 || this.hasFailed("range-lost");
   }
@@ -80,7 +92,10 @@ export class SliceCoordinator {
     return this.request.owners.some((owner) => this.failures.get(owner)?.code === code);
   }
 
-  /** How far all the answers reach, and the keys up to there that have a value once they are merged. */
+  /**
+   * Merges the answers. Returns the end of the span that all answers cover, and the keys before
+   * that end that have a value after the merge, in ring order.
+   */
   merge(rules: Versioning): { readonly end: Span["end"]; readonly found: KeyPlace[] } {
     const versions = new Map<string, Siblings>();
     let { end } = this.request;
@@ -105,7 +120,7 @@ export class SliceCoordinator {
     return this.failures.get(owner)?.message ?? "no answer in time";
   }
 
-  /** Why the slice cannot be read. `range` is the number of its range in the ring. */
+  /** Returns the error that says why the slice cannot be read. `range` is its range's number. */
   failure(range: number): DynamoError {
     const { answerers, request: { start, end, owners }, page: { options: { r, pr } } } = this;
     const what = `Cannot list range ${range}, from ${start} to ${end ?? "the end of the ring"}`;

@@ -1,6 +1,7 @@
 /**
- * A replica's part in a listing: it reads a slice of a range from its disk. Its answer says of every key
- * that it does not name that the key is absent here. So it answers only where it would answer a get.
+ * Reads this node's keys for one slice of a listing, which is a span within one range. The answer
+ * implies that every matching key it leaves out is absent on this node. So a node refuses if it
+ * cannot be sure of that, as when its disk is not trusted or it has given up the range.
  */
 import type { NodeContext } from "../node_context.ts";
 import { md5Of, type Position } from "../ring/position.ts";
@@ -13,20 +14,23 @@ import type { KeyVersions, SliceReply, SliceRequest } from "../types/listing.ts"
 import type { KeyPlace } from "../types/records.ts";
 import type { Version } from "../versions/versions.ts";
 
-/** A slice is read in steps of so many records. Other requests are served between the steps. */
+/** A slice is read in steps of at most this many records, so other requests can run in between. */
 const STEP_RECORDS = 32;
-/** A slice ends with so many keys, because gets have to wait while the coordinator merges them. */
+/**
+ * A replica stops reading a slice once it has at least this many keys, because gets have to wait
+ * while the coordinator merges the answers.
+ */
 const SLICE_KEYS = 96;
 const SCANS_MAX = 64;
 
 type Scanned = Event & { kind: "scanned" };
-/** A peer's request, or a conversation of this node. */
+/** Who gets the result of a slice's scan: a peer's request, or this node's own conversation. */
 export type Asker = { readonly request: number } | { readonly conversation: number };
 
 interface Scan {
   readonly asker: Asker;
   readonly request: SliceRequest;
-  /** The range's register when the scan began. */
+  /** The range's register, as text, when the scan began. If it changes, the scan restarts. */
   readonly register: string;
   readonly end: Span["end"];
   readonly startedAt: Micros;
@@ -40,7 +44,7 @@ interface Answers {
 }
 
 export class SliceScans {
-  /** By the disk access that each waits for. */
+  /** The open scans of slices, by the id of the disk access that each scan waits for. */
   private readonly scans = new Map<number, Scan>();
 
   constructor(
@@ -48,7 +52,7 @@ export class SliceScans {
     private readonly answers: Answers,
   ) {}
 
-  /** Begins to read, and answers in a later step. Returns the refusal if it does not. */
+  /** Begins to scan a slice, to be answered later. Returns null, or the error if it refuses. */
   start(asker: Asker, request: SliceRequest): DynamoError | null {
     const error = this.scans.size < SCANS_MAX
       ? this.whyRefused(request)
@@ -82,7 +86,7 @@ export class SliceScans {
       asker,
       request,
       register: ownership.registerNameAt(request.start),
-      // The asker may not know yet that the range was split.
+      // Stop where the range ends in this node's ring. The asker may not know that it was split.
       end: earlierEnd(request.end, restOfRange(ring, request.start).end),
       startedAt: out.now,
       entries: [],
@@ -105,7 +109,8 @@ export class SliceScans {
     const { asker, request } = scan;
     const error = this.whyRefused(request);
     if (error !== null) return this.refuse(scan, error);
-    // This node may have given up the range or a part of it meanwhile, and dropped those records.
+    // If the range's register has changed, the scan begins again. This node may have given up part
+    // or all of the range meanwhile, and dropped those records.
     if (scan.register !== this.node.ownership.registerNameAt(request.start)) {
       return this.begin(asker, request);
     }
@@ -117,7 +122,7 @@ export class SliceScans {
     if (damage?.position === request.start) {
       return this.refuse(scan, refusal("record-damaged", damage.why));
     }
-    // The slice ends before a damaged record. So this replica counts for all keys but that one.
+    // The answer ends before the damaged record, so that it still counts for the keys before it.
     if (damage !== undefined) return this.finish(scan, page, damage.position);
     if (page.next === null) return this.finish(scan, page, scan.end);
     const end = this.hasReadEnough(scan, page) ? endBefore(page.next, page, scan.after) : null;
@@ -136,7 +141,10 @@ export class SliceScans {
     return scan;
   }
 
-  /** Bounds the records, the bytes and the time of a slice. The disk ends a step early if its values are large. */
+  /**
+   * True if the scan should stop early, having reached its limit of keys, records, bytes or time.
+   * If a step returns fewer records than requested, the disk may have hit its limit of bytes.
+   */
   private hasReadEnough(scan: Scan, { records }: Scanned): boolean {
     const { knobs, calls, config, out } = this.node;
     return scan.entries.length >= Math.min(SLICE_KEYS, scan.request.limit + 1) ||
@@ -144,7 +152,7 @@ export class SliceScans {
       records.length < this.stepRecords || out.now - scan.startedAt > calls.patienceUs(config) / 4;
   }
 
-  /** The first record that cannot be read and may have the prefix. */
+  /** Returns the page's first damaged or lost record whose key has the prefix or is unknown. */
   private firstDamageIn(
     { records, damaged = [], keyless = [] }: Scanned,
     prefix: string,
@@ -171,7 +179,7 @@ export class SliceScans {
       end,
       examined,
       removed: request.owners.filter((owner) => membership.isGone(owner)),
-      // A node without peers has refused no copy of an acknowledged write.
+      // A full disk matters only if there are peers, which may hold keys that this node refused.
       isFull: full === true && peers.length > 0,
       isInDoubt: recovery.doubts.overlaps({ start: request.start, end }),
     });
@@ -183,8 +191,9 @@ export class SliceScans {
 }
 
 /**
- * Where a slice can end whose last record is `last`: just before it, since a key with the same MD5 may
- * follow. Null if the record before it has that position too, or if there is none.
+ * Returns a position at which a slice can end after reading up to the record `last`. The position
+ * excludes `last`, because an unread key with the same MD5 may follow. Returns null if there is no
+ * previous record, or if the previous record has the same position as `last`.
  */
 function endBefore(last: KeyPlace, { records }: Scanned, after: KeyPlace | null): Position | null {
   const previous = records.at(-2);
@@ -194,7 +203,7 @@ function endBefore(last: KeyPlace, { records }: Scanned, after: KeyPlace | null)
     : positionBetween(lower, last.position);
 }
 
-/** A merge needs only the clocks, and a listing only has to tell a value from a tombstone. */
+/** Returns the version with an empty value. A listing only has to tell values from tombstones. */
 function withoutValue(version: Version): Version {
   return { ...version, value: version.value === null ? null : "", contentType: "-" };
 }
