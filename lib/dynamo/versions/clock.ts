@@ -1,10 +1,12 @@
 /**
- * Clocks: what a version has seen.
+ * A clock says which writes of a key have been seen.
  *
- * A clock is a list of entries (actor, counter), one an actor, sorted by actor, so that two equal
- * clocks are equal as JSON and iteration never depends on arrival order. An entry (a, n) promises
- * that *all* dots 1 … n of actor a were seen. That promise is what makes two integers enough, and
- * every rule about sending whole records (`put_coordinator.ts`) exists to keep it.
+ * A clock is a list of entries (actor, counter), with at most one entry for each actor. The entries
+ * are sorted by actor, so equal clocks have equal JSON, whatever the order in which writes arrived.
+ *
+ * An entry (a, n) promises that *all* of actor a's writes from 1 to n were seen. That promise lets
+ * one counter stand for many writes. To keep the promise, nodes always send all siblings of a key
+ * together: see "Versions" in docs/design.md.
  *
  * DeCandia et al., SOSP 2007, section 4.4; Preguiça et al., "Dotted Version Vectors", 2012.
  */
@@ -12,23 +14,23 @@
 import { compareText } from "../util/compare.ts";
 
 /**
- * Who issues dots: node id, data directory, incarnation and boot number in one string (see
- * `Actors.next`).
+ * The name under which a coordinator numbers its writes. The name consists of the node's id,
+ * directory id, incarnation, boot number and a counter: see `Actors`.
  */
 export type Actor = string;
 
-/** One event: the n-th write that an actor coordinated for a key. Counters start at 1. */
+/** Names one write of a key: the n-th that the actor made to that key. Counters start at 1. */
 export type Dot = readonly [actor: Actor, counter: number];
 
-/** A clock entry; `stampUs`, the time of its last advance, is kept in `vector-clock` mode only. */
+/** A clock entry. Only `vector-clock` mode sets `stampUs`, the time of the actor's last write. */
 export type ClockEntry = readonly [actor: Actor, counter: number, stampUs?: number];
 
-/** Entries sorted by actor, at most one an actor. */
+/** A list of entries that is sorted by actor, with at most one entry for each actor. */
 export type Clock = readonly ClockEntry[];
 
 export const EMPTY_CLOCK: Clock = [];
 
-/** The actor's counter in the clock, 0 where it has no entry. */
+/** Returns the actor's counter in the clock, or 0 if the clock has no entry for the actor. */
 export function counterOf(clock: Clock, actor: Actor): number {
   for (const entry of clock) {
     if (entry[0] === actor) return entry[1];
@@ -36,12 +38,12 @@ export function counterOf(clock: Clock, actor: Actor): number {
   return 0;
 }
 
-/** Whether the clock has seen the dot. */
+/** True if the clock has seen the write that the dot names. */
 export function covers(clock: Clock, dot: Dot): boolean {
   return counterOf(clock, dot[0]) >= dot[1];
 }
 
-/** Entrywise maximum: the least clock that has seen all that either has. */
+/** Merges two clocks by taking the higher counter of each actor. */
 export function mergeClocks(a: Clock, b: Clock): Clock {
   if (a.length === 0) return b;
   if (b.length === 0) return a;
@@ -73,7 +75,7 @@ function laterEntry(a: ClockEntry, b: ClockEntry): ClockEntry {
 
 const stampOf = ([, , stampUs]: ClockEntry) => stampUs ?? 0;
 
-/** The clock with the actor's entry raised to the entry's counter (never lowered). */
+/** Returns the clock with `entry` merged in. An actor's counter is never lowered. */
 export function withEntry(clock: Clock, entry: ClockEntry): Clock {
   for (let i = 0; i < clock.length; i++) {
     const present = clock[i] as ClockEntry;
@@ -87,19 +89,20 @@ export function withEntry(clock: Clock, entry: ClockEntry): Clock {
   return [...clock, entry];
 }
 
-/** Whether b has seen all that a has, and more. */
+/** True if clock `b` has seen every write that clock `a` has seen, and at least one more. */
 export function isBefore(a: Clock, b: Clock): boolean {
   return isCoveredBy(a, b) && !isCoveredBy(b, a);
 }
 
-/** Whether `outer` has seen everything that `inner` has. */
+/** True if clock `outer` has seen every write that clock `inner` has seen. */
 export function isCoveredBy(inner: Clock, outer: Clock): boolean {
   return inner.every((entry) => counterOf(outer, entry[0]) >= entry[1]);
 }
 
 /**
- * The clock cut to its `entriesMax` most recently advanced entries, as the paper's section 4.4
- * describes. Forgetting entries makes old versions look concurrent, never new ones obsolete.
+ * Returns the clock with only its `entriesMax` most recently raised entries (section 4.4 of the
+ * paper). A truncated clock has lost history, so a version that it should supersede can survive as
+ * a sibling. If a coordinator's time lags, even its new entry can be dropped, and the write lost.
  */
 export function truncateClock(clock: Clock, entriesMax: number): Clock {
   if (clock.length <= entriesMax) return clock;

@@ -84,10 +84,10 @@ Deno.test("clocks: truncation drops only the entries that advanced longest ago",
   const clock: Clock = [["a", 1, 30], ["b", 1, 10], ["c", 1, 20]];
   assert.deepEqual(truncateClock(clock, 2), [["a", 1, 30], ["c", 1, 20]]);
   assert.equal(truncateClock(clock, 3), clock);
-  // What is left is sorted by actor again, whichever has advanced last.
+  // The remaining entries stay sorted by actor, not by the time of their last write.
   const rising: Clock = [["a", 9, 1], ["b", 3, 2], ["c", 2, 3], ["d", 1, 4]];
   assert.deepEqual(truncateClock(rising, 3), rising.slice(1));
-  // An entry without a time is the oldest; of equally old ones the first actors stay.
+  // An entry without a timestamp counts as the oldest. In a tie, the first actors are kept.
   assert.deepEqual(truncateClock([["a", 1], ["b", 1, 1], ["c", 1]], 1), [["b", 1, 1]]);
   assert.deepEqual(truncateClock([["a", 1, 7], ["b", 1, 7], ["c", 1, 7]], 2), [["a", 1, 7], [
     "b",

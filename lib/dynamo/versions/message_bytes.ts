@@ -1,4 +1,4 @@
-/** The bytes of values in a message: nearly all of the memory that it takes. */
+/** Counts the bytes of the values in a message, which take nearly all of the message's memory. */
 import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
 import { base64Bytes, valueBytes } from "./value_bytes.ts";
 

@@ -1,11 +1,13 @@
 /**
- * The invariant of exact versioning rules: merging and writing turn sound siblings into sound
- * siblings. A reader's context is built on it. A version that is kept though another supersedes it comes
- * back as a sibling for ever, and a dot given to two versions makes replicas drop one of them unseen
- * (Preguiça et al., 2012).
+ * Asserts that merges and writes keep a key's siblings *sound*: sorted by dot, with no dot twice,
+ * and with no version that a sibling supersedes. Only exact rules (`dvv`) promise soundness.
  *
- * The invariant is about the rules, not about what they are given: a peer or a disk may send anything. So
- * the inputs are looked at too, but only once a result is unsound.
+ * A reader's context relies on sound siblings. A superseded version that is kept would return to
+ * clients as a sibling. If two versions shared a dot, replicas would drop one of them although no
+ * client had seen it (Preguiça et al., 2012).
+ *
+ * A peer or a disk may supply unsound siblings, and that is no bug in the rules. So an unsound
+ * result fails the assertion only if the inputs were sound.
  */
 import { assert } from "../util/assert.ts";
 import { compareDots, type Dot } from "./clock.ts";
@@ -18,11 +20,11 @@ import {
   type Written,
 } from "./versions.ts";
 
-/** `rules.merge`, held to its invariant. */
+/** Calls `rules.merge`, and asserts that exact rules turn sound siblings into sound siblings. */
 export function merged(rules: Versioning, a: Siblings, b: Siblings): Siblings {
   const result = rules.merge(a, b);
   assert(
-    // Most often one side has all that the other has, and is handed back as it was given.
+    // Most merges return one of their inputs unchanged, and such a result needs no check.
     result === a || result === b || !rules.isExact || areSound(result) || !areSound(a) ||
       !areSound(b),
     "merged siblings are sorted, distinct, and none supersedes another",
@@ -31,14 +33,18 @@ export function merged(rules: Versioning, a: Siblings, b: Siblings): Siblings {
   return result;
 }
 
-/** `rules.write`, held to its invariants. */
+/**
+ * Calls `rules.write`. For exact rules, asserts that sound siblings stay sound, and that the new
+ * dot's counter exceeds every counter of the same actor in `siblings`.
+ */
 export function written(rules: Versioning, siblings: Siblings, write: Write): Written {
   const result = rules.write(siblings, write);
   if (!rules.isExact) return result;
   const { actor } = write;
   const counter = result.version.dot[1];
   const highest = highestCounterIn(siblings, actor, 0);
-  // Past the safe integers, adding 1 may change nothing. Such clocks come only from outside.
+  // Adding 1 to a counter beyond the safe integers may change nothing. Such a counter can only come
+  // from bad input, so it must not fail the assertions.
   const isOutside = !Number.isSafeInteger(counter);
   assert(
     isOutside || counter > highest,
@@ -55,7 +61,10 @@ export function written(rules: Versioning, siblings: Siblings, write: Write): Wr
   return result;
 }
 
-/** Sorted by dot, each dot once, and no version whose writer had seen another of them, or itself. */
+/**
+ * True if the siblings are sorted by dot, no dot occurs twice, and no sibling's writer had seen any
+ * of the siblings' dots.
+ */
 function areSound(siblings: Siblings): boolean {
   let previous: Dot | undefined;
   for (const { dot } of siblings) {

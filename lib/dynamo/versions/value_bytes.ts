@@ -1,4 +1,4 @@
-/** How large values are. They travel and are kept as base64, and every limit counts their bytes. */
+/** Measures values. A value is a base64 string in the core, but limits count its decoded bytes. */
 import type { Siblings } from "./versions.ts";
 
 export function base64Bytes(base64: string): number {
@@ -6,7 +6,7 @@ export function base64Bytes(base64: string): number {
   return base64.length / 4 * 3 - padding;
 }
 
-/** The bytes of all values together; a tombstone has none. */
+/** Returns the total size of the siblings' values in bytes. A tombstone counts as 0. */
 export function valueBytes(siblings: Siblings): number {
   let bytes = 0;
   for (const { value } of siblings) if (value !== null) bytes += base64Bytes(value);

@@ -1,16 +1,17 @@
 /**
- * Versions, and the three ways to tell which of them is obsolete.
+ * Defines versions, and three modes of deciding which versions of a key are obsolete.
  *
- * A record holds the siblings of one key: versions none of which supersedes another. The modes
- * differ in how they know:
+ * A record holds the *siblings* of one key: the versions that no other version supersedes.
  *
- * - `dvv`, dotted version vectors: each version names its own dot and the clock it was written
- *   over. A version is obsolete when another's clock covers its dot. Exact: concurrent writes
- *   through one coordinator stay siblings, and nothing superseded survives.
- * - `vector-clock`, the paper's: a version is known by its clock alone. One server's counter cannot
- *   tell two concurrent writers apart, so their versions share a clock, and siblings multiply. Clocks are truncated, as in section 4.4.
- * - `lww`, last writer wins: a wall-clock stamp decides, and concurrent writes are lost. It is the
- *   negative control of the checkers.
+ * - `dvv` (dotted version vectors): each version has its own dot, and a clock of what its writer
+ *   had seen. A version is obsolete if another version's writer had seen its dot. This mode is
+ *   exact: concurrent writes stay siblings even if they had the same coordinator, and superseded
+ *   versions are dropped.
+ * - `vector-clock` (the paper's mode): versions are compared by their clocks alone. A coordinator's
+ *   counter cannot tell two concurrent clients apart, so their versions share a clock, and siblings
+ *   multiply. Clocks are truncated, as in section 4.4.
+ * - `lww` (last write wins): the version with the latest timestamp wins, and concurrent writes are
+ *   lost. The simulator uses this mode to show that its checkers notice lost writes.
  */
 import { compareText } from "../util/compare.ts";
 import {
@@ -31,48 +32,61 @@ import {
 export type VersionMode = "dvv" | "vector-clock" | "lww";
 export const VERSION_MODES: readonly VersionMode[] = ["dvv", "vector-clock", "lww"];
 
-/** The vector clock's length limit, the paper's suggested 10 (section 4.4). */
+/** The most entries in a clock in `vector-clock` mode. The paper suggests 10 (section 4.4). */
 export const CLOCK_ENTRIES_MAX = 10;
 
-/** Dots that a context may hold outside its clock; past it the oldest are forgotten (see below). */
+/** The most dots that a context may hold outside its clock. `withDot` drops any excess. */
 export const DETACHED_DOTS_MAX = 32;
 
-/** What one write made. Plain JSON: it travels and is stored as it is. */
+/** The result of one write. A version is plain JSON, so it can be sent and stored as it is. */
 export interface Version {
-  /** The value's bytes in base64; null is a tombstone. The core never looks inside. */
+  /** The value's bytes in base64, or null for a tombstone. The core never decodes a value. */
   readonly value: string | null;
   readonly contentType: string;
   readonly dot: Dot;
-  /** What the writer had seen (`dvv`), or the version's own clock (`vector-clock`); empty in `lww`. */
+  /**
+   * In `dvv` mode, what the writer had seen, which excludes this version's own dot. In
+   * `vector-clock` mode, the version's vector clock. In `lww` mode, empty.
+   */
   readonly clock: Clock;
-  /** `dvv`: dots that the writer had seen beyond `clock`, sorted; left out when there are none. */
+  /** Dots that the writer had seen beyond `clock`, sorted. Only in `dvv` mode; absent if none. */
   readonly dots?: readonly Dot[];
-  /** The coordinator's time when it made the version, µs since 1970. Orders versions in `lww`. */
+  /**
+   * The coordinator's time at the write, in µs since 1970. `lww` mode orders versions by this
+   * stamp, and raises it above every stamp that the coordinator or the client has seen.
+   */
   readonly stampUs: number;
 }
 
-/** The siblings of a key, sorted by dot. */
+/** The concurrent versions of one key, sorted by dot. */
 export type Siblings = readonly Version[];
 
-/** What a client has seen of a key: a read or a write gives it, the next write carries it back. */
+/**
+ * What a client has seen of a key. Reads and writes return a context. A write that sends the
+ * context back replaces the versions that the context covers.
+ */
 export interface CausalContext {
   readonly clock: Clock;
   /**
-   * Dots seen beyond `clock`, sorted. A *write* returns one: its client has seen its own dot (a, 5),
-   * but not (a, 4), which may be another concurrent write through the same coordinator. A clock
-   * entry (a, 5) would claim both, and the client's next write would silently destroy the other's.
+   * The *detached* dots: writes that the client has seen and `clock` does not cover, sorted. A dot
+   * stays detached while a lower dot of its actor is unseen. For example:
+   *
+   * 1. Ann and then Bob put through actor a without a context, and get the dots (a, 1) and (a, 2).
+   * 2. Bob has not seen Ann's write, so his context holds (a, 2) as a detached dot.
+   * 3. As a clock entry, (a, 2) would also cover (a, 1). Bob's next put would then destroy Ann's
+   *    value, which he has never read.
    */
   readonly dots?: readonly Dot[];
-  /** The greatest `stampUs` seen: `lww` keeps its stamps above it. */
+  /** The latest timestamp that the client has seen. `lww` mode gives its next write a later one. */
   readonly stampUs: number;
 }
 
 export const EMPTY_CONTEXT: CausalContext = { clock: EMPTY_CLOCK, stampUs: 0 };
 
-/** A write as its coordinator applies it. */
+/** A put or a delete, as its coordinator applies it to the key's siblings. */
 export interface Write {
   readonly actor: Actor;
-  /** What its client has seen; {@link EMPTY_CONTEXT} where it has read nothing. */
+  /** What the writing client has seen; {@link EMPTY_CONTEXT} if the client sent no context. */
   readonly context: CausalContext;
   readonly value: string | null;
   readonly contentType: string;
@@ -82,16 +96,22 @@ export interface Write {
 export interface Written {
   readonly siblings: Siblings;
   readonly version: Version;
-  /** For the writer: covers this version and what its context covered, nothing that it never saw. */
+  /**
+   * The context for the writer's next write. The context covers the new version, except in
+   * `vector-clock` mode if the new clock also stands for versions that the writer has not seen.
+   */
   readonly context: CausalContext;
 }
 
 export interface Versioning {
-  /** Whether the results must be sound (`sound.ts`): the other modes promise less. */
+  /** True if the mode keeps exactly the concurrent versions. `sound.ts` checks only such modes. */
   readonly isExact: boolean;
   /** Applies a write to the coordinator's own siblings. */
   write(siblings: Siblings, write: Write): Written;
-  /** The maxima of both sides: commutative, associative, idempotent. */
+  /**
+   * Returns the versions of `a` and `b` that no version of either supersedes. Merging is
+   * commutative, associative and idempotent, so replicas converge in any order of messages.
+   */
   merge(a: Siblings, b: Siblings): Siblings;
 }
 
@@ -115,7 +135,7 @@ const dvv: Versioning = {
     if (a === b) return a;
     const kept = withoutForgotten(withoutObsolete(a, b), b);
     const added = withoutObsolete(without(b, kept), a);
-    // Most often one side has nothing that the other lacks.
+    // In most merges, one replica has no version that the other replica lacks.
     if (added.length === 0) return kept;
     return kept.length === 0 ? added : sorted([...kept, ...added]);
   },
@@ -125,8 +145,9 @@ const vectorClock: Versioning = {
   isExact: false,
   write(siblings, { actor, context, value, contentType, nowUs }) {
     const survivors = siblings.filter((sibling) => !isCoveredBy(sibling.clock, context.clock));
-    // The paper's new clock is the context with this actor's next counter. That counter would hide
-    // what the actor has written since the context, so those versions take the new clock too.
+    // In the paper, the new clock is the context with this actor's counter raised. But the actor
+    // may have coordinated other writes since the client read. The raised counter would hide those
+    // versions, which the client never saw. To survive as siblings, they get the new clock too.
     const seen = counterOf(context.clock, actor);
     const hidden = survivors.filter(({ clock }) => counterOf(clock, actor) > seen);
     const known = hidden.reduce((clock, each) => mergeClocks(clock, each.clock), context.clock);
@@ -139,20 +160,21 @@ const vectorClock: Versioning = {
     return {
       siblings: sorted([...kept, version]),
       version,
-      // A shared clock covers what the writer never saw, so it keeps its old context: its next write
-      // leaves this one as a sibling rather than destroy another's. That is the sibling explosion.
+      // If the new clock is shared with versions that the writer never saw, the writer keeps its
+      // old context, so that its next write cannot destroy them. That write then fails to replace
+      // the writer's own version too, which is why siblings multiply.
       context: { clock: hidden.length === 0 ? clock : context.clock, stampUs: nowUs },
     };
   },
   merge(a, b) {
     const added = b.filter((version) => !a.some((other) => sameVersion(other, version)));
     if (added.length === 0) return a;
-    // No version of one side is before another of the same side.
+    // No sibling supersedes another of the same record, so only compare `a` against `b`.
     return sorted([...withoutEarlier(a, added), ...withoutEarlier(added, a)]);
   },
 };
 
-/** The versions whose clock is not before that of any of the others. */
+/** Returns the siblings whose clock is not before the clock of any version in `others`. */
 function withoutEarlier(siblings: Siblings, others: Siblings): Siblings {
   return siblings.filter(({ clock }) => !others.some((other) => isBefore(clock, other.clock)));
 }
@@ -182,22 +204,24 @@ const stampOf = ({ stampUs }: Version) => stampUs;
 
 const MODES: Record<VersionMode, Versioning> = { dvv, "vector-clock": vectorClock, lww };
 
-/** The rules of a mode. */
 export function versioning(mode: VersionMode): Versioning {
   return MODES[mode];
 }
 
 /**
- * What a reader of these siblings has seen. A version's own dot (a, n) stands for all of a's dots up
- * to n, because records travel whole (`put_coordinator.ts`). A dot that a writer brought along in
- * its context does not: this replica may never have met its neighbours, so it stays detached.
+ * Returns the context of a client that has read these siblings.
+ *
+ * A sibling's own dot (a, n) becomes a clock entry, which covers all of a's dots up to n. That is
+ * safe because records travel whole, so each earlier write of a is a sibling or was superseded. A
+ * detached dot in a sibling's `dots` gives no such promise: this replica may never have received
+ * the writes before that dot. So the dot stays detached until the clock reaches it.
  */
 export function contextOf(siblings: Siblings): CausalContext {
   let clock = EMPTY_CLOCK;
   let stampUs = 0;
   for (const version of siblings) {
     clock = mergeClocks(clock, version.clock);
-    // Under `vector-clock` the clock holds the dot already, unless truncation forgot it on purpose.
+    // A clock of `vector-clock` mode already holds its version's dot, unless truncation dropped it.
     if (!isStamped(version.clock)) clock = withEntry(clock, version.dot);
     stampUs = Math.max(stampUs, version.stampUs);
   }
@@ -209,23 +233,24 @@ export function contextOf(siblings: Siblings): CausalContext {
   return context;
 }
 
+/** True if the clock's entries have timestamps, which only `vector-clock` mode gives them. */
 function isStamped(clock: Clock): boolean {
   return clock[0]?.[2] !== undefined;
 }
 
-/** Whether the context, or the writer of the version, had seen the dot. */
+/** True if `seen`, a context or a version, covers the dot by its clock or its detached dots. */
 export function hasSeen(seen: Pick<CausalContext, "clock" | "dots">, dot: Dot): boolean {
   if (covers(seen.clock, dot)) return true;
   if (seen.dots === undefined) return false;
   return seen.dots.some((other) => sameDot(other, dot));
 }
 
-/** The versions that are left; the same array when all are. */
+/** Filters the siblings by `isLeft`. Returns the same array if no sibling is removed. */
 function filtered(siblings: Siblings, isLeft: (version: Version) => boolean): Siblings {
   return siblings.every(isLeft) ? siblings : siblings.filter(isLeft);
 }
 
-/** The versions that no writer of the others had seen; the same array when all are left. */
+/** Removes the siblings that a version in `others` supersedes. Copies the array only if needed. */
 function withoutObsolete(siblings: Siblings, others: Siblings): Siblings {
   for (const version of siblings) {
     if (isObsolete(version, others)) return siblings.filter((each) => !isObsolete(each, others));
@@ -233,7 +258,7 @@ function withoutObsolete(siblings: Siblings, others: Siblings): Siblings {
   return siblings;
 }
 
-/** The versions that are not among the others; the same array when all are left. */
+/** Removes the siblings whose dots also occur in `others`. Copies the array only if needed. */
 function without(siblings: Siblings, others: Siblings): Siblings {
   for (const { dot } of siblings) {
     if (holds(others, dot)) return siblings.filter((each) => !holds(others, each.dot));
@@ -241,7 +266,7 @@ function without(siblings: Siblings, others: Siblings): Siblings {
   return siblings;
 }
 
-/** Whether the writer of one of them had seen the version. */
+/** True if the writer of any of the siblings had seen the version, and so has superseded it. */
 function isObsolete({ dot }: Version, siblings: Siblings): boolean {
   for (const sibling of siblings) {
     if (hasSeen(sibling, dot)) return true;
@@ -257,16 +282,18 @@ function holds(siblings: Siblings, dot: Dot): boolean {
 }
 
 /**
- * The context with one more dot, folded into the clock where no gap is left. Past
- * {@link DETACHED_DOTS_MAX} the lowest counters are forgotten: that can make an obsolete version
- * reappear as a sibling, but never lets a write destroy what its client had not seen. `seenUs` is the
- * time of the dot's version.
+ * Returns the context with `dot` added. A dot joins the clock if all lower dots of its actor are
+ * covered, and otherwise stays detached. `seenUs` is the timestamp of the dot's version.
+ *
+ * Beyond {@link DETACHED_DOTS_MAX} detached dots, those with the lowest counters are dropped.
+ * Dropping a dot can leave an obsolete version as a sibling, but never lets a write destroy a
+ * version that its client has not seen.
  */
 export function withDot(context: CausalContext, dot: Dot, seenUs = 0): CausalContext {
   const stampUs = Math.max(context.stampUs, seenUs);
   let clock = context.clock;
   if (context.dots === undefined) {
-    // Most contexts: nothing has to be sorted.
+    // Fast path: most contexts have no detached dots to sort.
     if (covers(clock, dot)) return { clock, stampUs };
     const isNext = counterOf(clock, dot[0]) === dot[1] - 1;
     return isNext ? { clock: withEntry(clock, dot), stampUs } : { clock, stampUs, dots: [dot] };
@@ -282,20 +309,24 @@ export function withDot(context: CausalContext, dot: Dot, seenUs = 0): CausalCon
   return dots.length === 0 ? { clock, stampUs } : { clock, stampUs, dots };
 }
 
-/** The siblings that are values: a tombstone is not one. */
+/** Returns the siblings that are not tombstones. */
 export function valuesOf(siblings: Siblings): Siblings {
   return filtered(siblings, (version) => version.value !== null);
 }
 
-/** Whether both sides hold the same versions under the same clocks. */
+/** True if both lists of siblings hold the same versions with the same clocks. */
 export function sameSiblings(a: Siblings, b: Siblings): boolean {
   return a === b ||
     (a.length === b.length && a.every((version, i) => sameVersion(version, b[i] as Version)));
 }
 
-/** A dot alone does not tell: a truncated vector clock lets an actor issue a dot twice. */
+/**
+ * True if two versions are the same write with the same clock. Comparing dots is not enough: after
+ * a vector clock is truncated, an actor can issue the same dot again.
+ */
 export function sameVersion(a: Version, b: Version): boolean {
-  // The dots that its writer had seen beyond the clock are the same in all copies, or forgotten in some.
+  // Comparing the number of detached dots is enough: each copy of a version has either all of them
+  // or, after `withoutPast`, none.
   return a === b || (sameDot(a.dot, b.dot) && sameClock(a.clock, b.clock) &&
     a.dots?.length === b.dots?.length && a.stampUs === b.stampUs);
 }
@@ -309,7 +340,7 @@ export function sameDot(a: Dot, b: Dot): boolean {
   return a[1] === b[1] && a[0] === b[0];
 }
 
-/** The actor's highest counter that any of the siblings names, and at least `least`. */
+/** Returns the actor's highest counter in the siblings' dots and clocks, but at least `least`. */
 export function highestCounterIn(siblings: Siblings, actor: Actor, least: number): number {
   let highest = least;
   for (const version of siblings) {
@@ -339,8 +370,9 @@ function sorted(versions: Version[]): Siblings {
 // Not in the paper: the eras of `reaping.ts` let a version forget its past ------------------------
 
 /**
- * The siblings without what their writers had seen. Only for siblings of which no predecessor exists
- * anywhere any more (`reaping.ts`): then nothing is left that a clock could tell apart.
+ * Returns the siblings without their *past*: their clocks and detached dots. A version's past
+ * serves only to supersede older versions. So call this only when no older version of the key
+ * exists anywhere: see "Reaping tombstones" in docs/design.md.
  */
 export function withoutPast(siblings: Siblings): Siblings {
   return siblings.map(({ value, contentType, dot, stampUs }) => (
@@ -348,12 +380,15 @@ export function withoutPast(siblings: Siblings): Siblings {
   ));
 }
 
-/** How many actors and dots the version names as seen. */
+/** Returns the size of a version's past: the number of its clock entries and detached dots. */
 export function pastOf({ clock, dots }: Version): number {
   return clock.length + (dots?.length ?? 0);
 }
 
-/** Where another replica has forgotten a version's past, it is forgotten here too. */
+/**
+ * Clears the past of each sibling whose copy in `others` has had its past cleared by reaping
+ * (`withoutPast`), so that the replicas of a key end up with equal records.
+ */
 function withoutForgotten(siblings: Siblings, others: Siblings): Siblings {
   for (const version of siblings) {
     if (!isForgotten(version, others)) continue;

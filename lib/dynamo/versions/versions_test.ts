@@ -31,7 +31,7 @@ type Act =
   | { kind: "write"; replica: number; client: number; blind: boolean }
   | { kind: "read"; replica: number; client: number }
   | { kind: "send"; from: number; to: number }
-  /** All replicas become equal, and agree that no older copy exists: each may forget the past. */
+  /** All replicas merge and agree that no older copy exists, so each may clear its clocks. */
   | { kind: "agree" }
   /** A stand-in gives its record away, and remembers its actor (`former_actors.ts`). */
   | { kind: "hand-over"; from: number; to: number }
@@ -61,7 +61,7 @@ interface World {
   known: Set<string>[];
   /** For each write, all writes in its causal past. */
   past: Map<string, Set<string>>;
-  /** For each replica, what it may still forget the past of. */
+  /** For each replica, the agreed siblings whose clocks it may still clear; null if none. */
   agreed: (Siblings | null)[];
   /** How often each replica has drawn an actor. */
   actors: number[];
@@ -70,7 +70,7 @@ interface World {
   isFresh: boolean[];
 }
 
-/** What a replica holds now. Where dots of its actor were forgotten, it draws a new one. */
+/** Sets a replica's siblings. If they have lost its actor's last dot, it gets a new actor. */
 function hold(world: World, at: number, after: Siblings): void {
   const before = world.siblings[at] ?? [];
   const actor = actorOf(world, at);
@@ -175,7 +175,7 @@ function play(mode: VersionMode, script: readonly Act[], check?: (world: World) 
   return world;
 }
 
-/** The writes that the replica has received and that no other of these has seen. */
+/** Returns the writes that the replica knows of, except those that another known write has seen. */
 function concurrentMaxima(world: World, at: number): string[] {
   const known = [...world.known[at] ?? []];
   return known
@@ -227,7 +227,7 @@ Deno.test("versions: a dot that was forgotten is not issued again", () => {
     byReader,
     { kind: "agree" },
     { kind: "forget", replica: 0 },
-    // Under its old actor this would be the first write's dot, which the reader has seen.
+    // With its old actor, replica 0 would reuse the first write's dot, which client 1 has seen.
     { ...at0, blind: true },
     { kind: "send", from: 0, to: 1 },
     byReader,
@@ -385,7 +385,7 @@ Deno.test("versions: the number of detached dots is limited, and the lowest are 
   assert.equal(context.dots?.length, 32);
   assert.deepEqual(context.dots?.[0], ["a", 138]);
   assert.deepEqual(context.dots?.at(-1), ["a", 200]);
-  // The lowest counters go, whoever they belong to.
+  // The dots with the lowest counters are dropped, whichever actor they belong to.
   const last = withDot(withDot(context, ["b", 300]), ["b", 2]);
   assert.deepEqual(last.dots?.slice(-2), [["a", 200], ["b", 300]]);
 });
@@ -409,7 +409,7 @@ Deno.test("versions: a reader has seen all that the writers of the siblings had"
     stampUs: 7,
     dots: [["a", 5]],
   });
-  // A vector clock that was truncated says what is left.
+  // A version's dot is not added back to a vector clock that truncation has shortened.
   const truncated = [["a", 2, 5]] as const;
   assert.deepEqual(contextOf([{ ...version, clock: truncated }]), { clock: truncated, stampUs: 7 });
 });
