@@ -1,4 +1,4 @@
-/** Draws the actors under which this boot issues dots, and knows which may issue more. */
+/** Creates the actors under which this boot numbers its writes, and tracks which are usable. */
 import type { Boot } from "../types/boot.ts";
 import type { Actor } from "../versions/clock.ts";
 
@@ -6,23 +6,25 @@ export class Actors {
   /** All actors of this boot begin with this prefix. */
   private readonly prefix: string;
   private drawn = 0;
-  /** Actors up to this one issue no more dots. */
+  /** Actors are numbered from 1. An actor with a number up to `retired` issues no more dots. */
   private retired = 0;
 
   constructor({ self, dataId, incarnation, bootNumber }: Boot) {
     this.prefix = `${self}/${dataId}/${incarnation}-${bootNumber.toString(36)}.`;
   }
 
-  /** Draws a new actor. No other boot has both this incarnation and this number. */
+  /** Returns a new actor. Its incarnation and boot number set it apart from other boots' actors. */
   next(): Actor {
     this.drawn++;
     return `${this.prefix}${this.drawn}`;
   }
 
   /**
-   * True if the disk knows every dot that the actor issued. The last dots of an earlier boot may
-   * be missing: the disk may be an older copy of itself, and under `buffered` the dots may have been
-   * lost with the memory. Peers may lack them too.
+   * True if the actor may issue further dots: it belongs to this boot and is not retired.
+   *
+   * A write's counter follows the highest in the stored record, so a disk that lacks an actor's
+   * last dot would issue that dot again. The disk may lack the last dots of any earlier boot: it
+   * may be a backup, or the node may have crashed between sending a write and storing it.
    */
   mayReuse(actor: Actor): boolean {
     const { prefix } = this;
@@ -31,8 +33,8 @@ export class Actors {
   }
 
   /**
-   * A store of writes that were already sent to other nodes failed. Their dots are out and may not be on
-   * this disk, so their actors must not be used again.
+   * Retires all actors created so far. Called when the disk fails to store a write that was already
+   * sent or acknowledged: other nodes may then hold a dot that this disk lacks.
    */
   onSentLost(): void {
     this.retired = this.drawn;

@@ -18,6 +18,7 @@ interface Context {
 }
 
 export class Calls {
+  /** When more deadlines than this are queued, those of ended conversations are removed. */
   private sweepAbove: number;
 
   constructor(private readonly node: Context) {
@@ -31,8 +32,9 @@ export class Calls {
   }
 
   /**
-   * Sends a record that the conversation has read. It carries the conversation's era, so that a late
-   * copy cannot bring a deleted key back: see `reaping.ts`.
+   * Sends a record to a peer, tagged with the era in which the conversation began. The peer refuses
+   * a copy that is two or more eras old, so a delayed copy cannot bring a deleted key back: see
+   * "Reaping tombstones" in docs/design.md.
    */
   sendRecord(
     conversation: Conversation,
@@ -43,7 +45,7 @@ export class Calls {
     this.send(conversation, to, withEra(put, conversation.era), timeoutMs);
   }
 
-  /** Makes one call of background work that may need many: each has a timeout of its own. */
+  /** Sends a call with a timeout of its own, for background work that may need many calls. */
   ask(conversation: Conversation, to: NodeId, request: PeerRequest): void {
     const { timeoutMs } = this.node.config;
     const call = this.send(conversation, to, request, timeoutMs);
@@ -52,18 +54,19 @@ export class Calls {
     this.node.deadlines.add(at, { kind: "call-silent", conversation: id, call });
   }
 
-  /** A replica that is silent for this long in a request with that timeout is passed over. */
+  /** Returns how long a request waits for a silent replica before it looks for a stand-in. */
   patienceUs({ timeoutMs }: { readonly timeoutMs: number }): Micros {
     return Math.min(this.node.config.patienceMs, timeoutMs) * MICROS_PER_MS;
   }
 
   /**
-   * Sets the conversation's first deadline, `patienceMs` after `startedAt` (µs), when silent
-   * replicas are passed over. The next one, at last its timeout, is set then: most conversations
-   * are over before, so fewer deadlines are kept.
+   * Schedules the first check for silent replicas, `patienceMs` after `startedAt`, or at the
+   * timeout if that is sooner. Each check schedules the next deadline, and the last deadline is the
+   * timeout. Most conversations end before the first check, and so need only one deadline.
    */
   watch(conversation: number, startedAt: Micros, timeoutMs: number): void {
-    // The sweep comes first: it would take the new deadline of a conversation that is yet to be added.
+    // Sweep before adding the deadline. The caller may not have registered its conversation yet,
+    // and the sweep removes the deadlines of unknown conversations.
     if (this.node.deadlines.size > this.sweepAbove) this.sweep();
     const endsAt = startedAt + timeoutMs * MICROS_PER_MS;
     const at = startedAt + this.patienceUs({ timeoutMs });

@@ -1,10 +1,13 @@
 /**
- * A hedge asks a further node while the first one is late and may still answer. It hides a slow node.
- * But in an overloaded cluster all answers are late, and a hedge for each of them, with its hint,
- * multiplies the work: the cluster would stay overloaded under a load that it can otherwise serve.
+ * Detects an overloaded cluster, and then limits hedges and slows the delivery of hints.
  *
- * So a node that finds several peers late, although it hears from them, sends only hedges that can
- * help a quorum, and works its hints off slowly. A partition is no overload: those peers are not heard.
+ * A *hedge* is a call to a stand-in while the replica that was asked first is late but may still
+ * answer. Hedges hide a slow node. But in an overloaded cluster every answer is late. A hedge and a
+ * hint for each late answer would multiply the work, and keep the cluster overloaded under a load
+ * that it can normally serve.
+ *
+ * A node assumes an overload when several peers answer late although their messages still arrive. A
+ * network partition does not count, because no messages arrive from peers that are cut off.
  */
 import type { Conversations } from "../conversations.ts";
 import type { Counters } from "../counters.ts";
@@ -17,25 +20,37 @@ import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { Liveness } from "./liveness.ts";
 
 /**
- * So many slow peers mean overload. Fewer are slow machines, which stand-ins are there to hide. Two
- * are enough if no other is up, or a cluster of three would never notice an overload.
+ * This many slow peers mean that the cluster is overloaded. Fewer are taken for slow machines,
+ * which hedges should hide. Two slow peers are enough if at most two peers are up, or a cluster of
+ * three nodes would never notice an overload.
  */
 const SLOW_PEERS = 3;
 /**
- * In `timeoutMs`: how long a peer's delay is remembered. Otherwise peers that were slow at different
- * times add up to an overload, and a peer that is not called again stays busy and gets no hints.
+ * How long a peer's delay is remembered, in multiples of `timeoutMs`. Without this limit, peers
+ * that were slow at different times would add up to an overload. And a peer that is not called
+ * again would count as busy forever, and never get its hints.
  */
 const DELAY_TIMEOUTS = 5;
-/** In `timeoutMs`: how long a node stays cautious. Hedges would refill queues that still drain. */
+/**
+ * How long hedges stay limited after the last sign of overload, in multiples of `timeoutMs`.
+ * Hedging again too early would refill the peers' queues while they are still draining.
+ */
 const CAUTION_TIMEOUTS = 30;
 /**
- * A stand-in for a peer that still answers must be this many times quicker than the request has
- * waited. One that is only quick enough for the timeout does the work twice, and the overload stays.
+ * In an overload, a late peer that still answers other calls gets a stand-in only if the stand-in's
+ * delay is below the time already waited, divided by this factor. A slower stand-in would probably
+ * just duplicate the late peer's work, and prolong the overload.
  */
 const PROMPT_FACTOR = 3;
-/** A peer is not busy below this many times its quickest answer, or a distant one gets no hints. */
+/**
+ * A peer counts as busy only if its delay exceeds this multiple of its quickest recent answer.
+ * Otherwise a distant peer would always look busy, and get no hints.
+ */
 const BUSY_PER_QUICKEST = 2;
-/** Nor below this fraction of the patience, or the short queues of a usual load hold hints back. */
+/**
+ * A peer counts as busy only if its delay exceeds `patienceMs` divided by this number. Otherwise
+ * the short queues of a normal load would hold hints back.
+ */
 const BUSY_PER_PATIENCE = 10;
 
 interface Context {
@@ -48,7 +63,9 @@ interface Context {
 }
 
 export class Hedges {
-  /** The last peers that were late although they were heard from, the latest first. */
+  /**
+   * The latest peers that were repeatedly late while their messages still arrived, newest first.
+   */
   private slow: { readonly peer: NodeId; readonly at: Micros }[] = [];
   private overloadedAt: Micros = -Infinity;
   private yieldedAt: Micros = -Infinity;
@@ -56,22 +73,24 @@ export class Hedges {
 
   constructor(private readonly node: Context) {}
 
-  /** True during an overload and for a while after it. */
+  /** True from a sign of overload until `CAUTION_TIMEOUTS` timeouts have passed without another. */
   get isOverloaded(): boolean {
     return this.timeoutsSince(this.overloadedAt) < CAUTION_TIMEOUTS;
   }
 
   /**
-   * True until the hints of an overload are worked off, which can outlast the caution. They go one
-   * record at a time, to one target at a time: all at once would renew the overload.
+   * True while hints must be delivered slowly, one record at a time to one target at a time,
+   * because sending them all at once would renew the overload. Pacing lasts while `isOverloaded`
+   * holds, and for `CAUTION_TIMEOUTS` timeouts after `yieldsTo` last found a peer busy.
    */
   get isPacing(): boolean {
     return this.isOverloaded || this.timeoutsSince(this.yieldedAt) < CAUTION_TIMEOUTS;
   }
 
   /**
-   * Whether background work leaves the peer alone, so that its queue can drain. The limit grows while
-   * the pacing lasts, so that hints also cross links that always seem overloaded.
+   * True if background work should skip the peer for now, so that the peer's queue can drain: hints
+   * are being paced, and the peer's delay is above a limit. A true result prolongs the pacing. The
+   * limit grows during a long pacing, so that hints also cross links that always look busy.
    */
   yieldsTo(peer: NodeId): boolean {
     const { quickestUs } = this.node.conversations.signsOf(peer);
@@ -82,15 +101,15 @@ export class Hedges {
     return isBusy;
   }
 
-  /** The peer has not answered a call of `sentAt`. */
+  /** Notes that a call sent to the peer at `sentAt` is late, and checks for an overload. */
   noteLate(peer: NodeId, sentAt: Micros): void {
     const { conversations, liveness, peers, out: { now } } = this.node;
     const earlierUs = this.delayUs(peer);
-    // Under overload an answer may never come, so the wait counts as the delay.
+    // In an overload the answer may never come, so the time waited counts as the peer's delay.
     if (now - sentAt > earlierUs) conversations.noteDelay(peer, sentAt, now);
-    // A link with jitter delays single answers. A queue delays one after the other.
+    // One late answer may be jitter. A peer counts as slow only if it was already late before.
     if (earlierUs < this.patienceUs) return;
-    // A peer that is not heard from may be cut off, and its hints must not be paced.
+    // A peer that has sent nothing since the call may be cut off, which is no sign of overload.
     if (conversations.signsOf(peer).heardAt <= sentAt) return;
     const others = this.slow.filter((each) =>
       each.peer !== peer && this.timeoutsSince(each.at) < DELAY_TIMEOUTS
@@ -103,8 +122,9 @@ export class Hedges {
   }
 
   /**
-   * Finds stand-ins for the replicas that a request has passed over. One that gets none is considered
-   * again at the request's next look. `replace` asks a node that `mayAsk` allows, if there is one.
+   * Looks for a stand-in for each late replica of a request. `replace` must ask a node that
+   * `mayAsk` allows, and return false if there is none. If an overload rules out the stand-ins, the
+   * late replica is considered again at the request's next check for silent replicas.
    */
   replaceLate(
     { responses, startedAt, options, repliedAt }: GetCoordinator | PutCoordinator,
@@ -124,20 +144,27 @@ export class Hedges {
     }
   }
 
-  /** The nodes that are worth asking in place of one that has owed an answer since `sentAt`. */
+  /**
+   * Returns a test for whether a node is worth asking in place of `late`, which has owed an answer
+   * since `sentAt`. Without an overload, every node passes. `endsAt` is the request's deadline.
+   */
   whoCanHelp(late: NodeId, sentAt: Micros, endsAt: Micros, lacksQuorum: boolean): Health {
     if (!this.isOverloaded) return () => true;
     const { conversations, out: { now } } = this.node;
     const { heardAt, answeredAt } = conversations.signsOf(late);
-    // It may be cut off. Beyond the quorum, its copy can wait for the last look before the timeout.
+    // The late peer has sent nothing since the call, and may be cut off. Replace it at once if the
+    // quorum is not met yet. Otherwise the extra copy can wait until shortly before the timeout.
     if (heardAt <= sentAt) return () => lacksQuorum || endsAt - now <= this.patienceUs;
-    // If it answers other calls it will probably answer this one, so only a much quicker node pays.
-    // If it only calls, it may be cut off in one direction.
+    // Hedge only while the quorum is not met. If the late peer answers other calls, it will
+    // probably answer this call too, so only a much quicker stand-in helps. If the peer only sends
+    // calls, its link may be cut one way, so any stand-in helps that answers before the timeout.
     const withinUs = answeredAt > sentAt ? (now - sentAt) / PROMPT_FACTOR : endsAt - now;
     return (other) => lacksQuorum && this.delayUs(other) < withinUs;
   }
 
-  /** How long the peer takes to answer at present; 0 if that is not known. */
+  /**
+   * Returns how long the peer currently takes to answer, or 0 if there is no recent measurement.
+   */
   private delayUs(peer: NodeId): Micros {
     const { delayUs, delayAt } = this.node.conversations.signsOf(peer);
     return this.timeoutsSince(delayAt) < DELAY_TIMEOUTS ? delayUs : 0;
@@ -147,7 +174,10 @@ export class Hedges {
     return this.node.config.patienceMs * MICROS_PER_MS;
   }
 
-  /** A clock that is set back must not make an overload recent for as long. */
+  /**
+   * Returns the time since `at` in multiples of `timeoutMs`. The absolute value keeps a clock that
+   * is set far back from prolonging an overload.
+   */
   private timeoutsSince(at: Micros): number {
     return Math.abs(this.node.out.now - at) / (this.node.config.timeoutMs * MICROS_PER_MS);
   }

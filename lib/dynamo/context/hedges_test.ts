@@ -1,4 +1,4 @@
-/** Which stand-ins a node asks, and how it delivers hints, once it has found its peers overloaded. */
+/** Tests which stand-ins a node asks, and how it delivers hints, when its peers are overloaded. */
 import assert from "node:assert/strict";
 import { IDS, KEY, PUT, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { NodeId } from "../types/ids.ts";
@@ -10,13 +10,15 @@ const PEERS = [SECOND, THIRD, ...OTHERS];
 const CONFIG = { timeoutMs: 2_000, patienceMs: 500, antiEntropyIntervalMs: 0, gossipIntervalMs: 0 };
 
 interface Peers {
-  /** After how many ms each peer acknowledges a write; the others never do. */
+  /** The ms after which each peer acknowledges a write. A peer that is not listed never does. */
   readonly acks: Readonly<Record<NodeId, number>>;
-  /** The peers whose calls arrive meanwhile. */
+  /** The peers from which the node keeps receiving calls during the write. */
   readonly heard: readonly NodeId[];
 }
 
-/** Writes, and watches until the timeout. Returns when stand-ins were asked (ms), and the outcome. */
+/**
+ * Runs a write to its timeout. Returns the times (ms) when stand-ins were asked, and its status.
+ */
 function write(
   bench: ReplicaHarness,
   w: number,
@@ -49,7 +51,7 @@ function calm(): ReplicaHarness {
   return bench;
 }
 
-/** All peers have just left two writes unanswered, though they were heard from. */
+/** Returns a node whose peers have left two writes unanswered, although they kept calling it. */
 function overloaded(): ReplicaHarness {
   const bench = calm();
   write(bench, 2, { acks: {}, heard: PEERS });
@@ -57,7 +59,7 @@ function overloaded(): ReplicaHarness {
   return bench;
 }
 
-/** The node is still cautious, but has forgotten how long its peers took. */
+/** Returns a node that still assumes an overload, but has forgotten its peers' delays. */
 function cautious(): ReplicaHarness {
   const bench = overloaded();
   bench.pass(15_000);

@@ -1,4 +1,4 @@
-/** Tells which peers this node believes to be up, and takes the evidence for that belief. */
+/** Tells which peers this node believes to be up, and passes evidence to the failure detector. */
 import type { Call, Conversations } from "../conversations.ts";
 import type { FailureDetector } from "../gossip/failure_detector.ts";
 import type { Membership } from "../membership/membership.ts";
@@ -11,8 +11,9 @@ import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { Life, LifeStatus } from "../types/life.ts";
 
 /**
- * After 1/50 of the patience without a sign of life a peer that owes an answer is overdue, after
- * 1/5 it counts as silent.
+ * A peer that owes an answer is *overdue* after 1/50 of `patienceMs` without a message from it, and
+ * *silent* after 1/5. In both cases the gap must also be unusually long for that peer: see
+ * `Conversations.isLate`.
  */
 const OVERDUE_PER_PATIENCE = 50;
 const SILENCES_PER_PATIENCE = 5;
@@ -29,28 +30,29 @@ interface Context {
 }
 
 export class Liveness {
-  /** These peers were believed down since their trees were compared, so they may lack writes. */
+  /**
+   * Peers that have gone down or come back since anti-entropy last began to compare all shared
+   * ranges with them. Such a peer may have missed writes, so it is compared first once it is up.
+   */
   readonly returned = new Set<NodeId>();
 
   constructor(private readonly node: Context) {}
 
-  /**
-   * True if the node is believed to be up. Without gossip there is no evidence, so every node is.
-   */
+  /** True if the node is believed to be up. With gossip off, every node counts as up. */
   isUp(node: NodeId): boolean {
     return node === this.node.self || this.node.config.gossipIntervalMs === 0 ||
       this.node.detector.isUp(node, this.node.out.now);
   }
 
   /**
-   * True if the node has been silent for a moment while it owes an answer. It is not suspected yet,
-   * but others are preferred for what cannot be undone, such as a forwarded write.
+   * True if the node owes an answer and has sent nothing for a short time. The node need not be
+   * suspected yet, but a forward prefers other nodes, since a forwarded write cannot be undone.
    */
   isOverdue(node: NodeId): boolean {
     return this.isLate(node, OVERDUE_PER_PATIENCE);
   }
 
-  /** True if the node has been silent for so long that no request should be forwarded to it. */
+  /** True if the node has been silent for so long that sloppy requests are not forwarded to it. */
   isSilent(node: NodeId): boolean {
     return this.isLate(node, SILENCES_PER_PATIENCE);
   }
@@ -62,13 +64,12 @@ export class Liveness {
       this.node.conversations.isLate(node, afterUs, this.node.out.now);
   }
 
-  /** A call was answered. */
   onAnswer(call: Call): void {
     this.node.conversations.noteAnswer(call, this.node.out.now);
     this.noteAlive(call.to);
   }
 
-  /** A message from the node has arrived. */
+  /** Notes that a request from the node has arrived, which shows that the node is alive. */
   onContact(node: NodeId): void {
     this.node.conversations.noteContact(node, this.node.out.now);
     this.noteAlive(node);
@@ -78,12 +79,12 @@ export class Liveness {
     if (this.node.detector.onContact(node, this.node.out.now)) this.noteHealth(node);
   }
 
-  /** A call to the node was refused, cut off, or has been silent for too long. */
+  /** Tells the failure detector that a call to the node was refused, cut off, or not answered. */
   onFailure(node: NodeId, refused: boolean): void {
     if (this.node.detector.onFailure(node, refused)) this.noteHealth(node);
   }
 
-  /** The opinion of the peer has changed. */
+  /** Reports that the peer has gone down or come back, and gives it priority in anti-entropy. */
   noteHealth(peer: NodeId): void {
     const { detector, out } = this.node;
     const cause = detector.whyDown(peer, out.now);
@@ -96,11 +97,11 @@ export class Liveness {
     return (node) => this.isUp(node);
   }
 
-  /** Remembers a peer's life as it tells it. A new start is made durable at once. */
+  /** Remembers the life that a member reports. A new boot or incarnation is saved at once. */
   noteLife(peer: NodeId, life: Life, status: LifeStatus): void {
     if (!this.node.membership.isActive(peer)) return;
     const isNewStart = this.node.lives.note(peer, life, status);
-    // Calls that failed before it started say nothing of the new process.
+    // The peer has restarted, so earlier failed calls say nothing about its new process.
     if (isNewStart && this.node.detector.onContact(peer, this.node.out.now)) this.noteHealth(peer);
     if (this.node.lives.isChanged) this.node.registry.save();
   }

@@ -28,13 +28,14 @@ export class LocalOwnership {
     return this.node.ring.primariesOfKey(key);
   }
 
+  /** True if this node neither owns the key now nor will own it when the planned moves are done. */
   isForeign(key: string): boolean {
     const range = this.node.ring.rangeOfKey(key);
     return !this.node.ring.primaries(range).includes(this.node.self) &&
       !this.node.ring.planned(range).includes(this.node.self);
   }
 
-  /** True if this node owns the key, and the key's range was never complete on its disk. */
+  /** True if this node owns the key, but its disk has never had all data of the key's range. */
   wasNeverComplete(key: string): boolean {
     const { recovery: { holdings }, ring, self } = this.node;
     if (holdings.isAllComplete) return false;
@@ -43,7 +44,7 @@ export class LocalOwnership {
       ring.primaries(range).includes(self);
   }
 
-  /** Returns the durable register of the key's range, for a peer; empty while it is the initial one. */
+  /** Returns the stored register of the key's range, to send to a peer; nothing in epoch 1. */
   private registersOf(key: string): RangeRegister[] {
     return this.registersAt(positionOf(key));
   }
@@ -56,7 +57,7 @@ export class LocalOwnership {
     return [ring.register(index)];
   }
 
-  /** A text that changes whenever the range at the position gets other owners or other ends. */
+  /** Returns a string that changes whenever the position's range gets other owners or bounds. */
   registerNameAt(position: Position): string {
     return JSON.stringify(this.node.ring.register(this.node.ring.rangeAt(position)));
   }
@@ -80,7 +81,7 @@ export class LocalOwnership {
     return this.node.recovery.isTrustedAt(this.node.ring.range(range).start);
   }
 
-  /** Says why the disk is not trusted for the key, in words for people. */
+  /** Returns a sentence for error messages that says why the disk is not trusted for the key. */
   whyUntrusted(key: string): string {
     const { cause, waitingFor } = this.node.recovery;
     if (cause === null) {
@@ -90,7 +91,10 @@ export class LocalOwnership {
       `copied from ${waitingFor.join(", ")}`;
   }
 
-  /** True if this node serves the key as its own: an owner that has not fenced itself. */
+  /**
+   * True if this node may serve the key as an owner: the ring lists it as one, it has not fenced
+   * the range, and it is not still finding out after a restart which ranges it owns.
+   */
   isPrimaryOf(key: string): boolean {
     if (this.node.out.guard("ranges-unknown", !this.node.recovery.knowsItsRanges)) return false;
     const range = this.node.ring.rangeOfKey(key);
@@ -110,10 +114,11 @@ export class LocalOwnership {
   }
 
   /**
-   * Chooses a node to ask in place of one that refused or is silent, if there is any. The
-   * successor as an owner is chosen only where no answer can come any more (`isOver`): the
-   * successor has inherited what the former owner acknowledged, and counting both would count one
-   * copy twice.
+   * Chooses a node to ask in place of `node`, which has failed or is late; undefined if there is
+   * none. The choice is the successor of `node` if its slot has moved, and otherwise a stand-in.
+   *
+   * The successor is chosen only if `node` can no longer answer (`isOver`). A successor inherits
+   * the former owner's data, so counting the answers of both would count one copy twice.
    */
   replacement(
     placement: Placement,

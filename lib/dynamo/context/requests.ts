@@ -25,13 +25,13 @@ interface Context {
 }
 
 export class Requests {
-  /** This many requests of the node's own clients have no answer yet. */
+  /** The number of admitted client requests without an answer. Forwards from peers do not count. */
   inFlight = 0;
   readonly transferShare = new TransferShare();
 
   constructor(private readonly node: Context) {}
 
-  /** Accepts a client's request and returns true, or refuses it where too much is under way. */
+  /** Admits a client's request and returns true. At a limit, refuses it and returns false. */
   admit(request: number): boolean {
     const full = this.whyFull(this.inFlight);
     if (full === null) this.inFlight++;
@@ -39,7 +39,7 @@ export class Requests {
     return full === null;
   }
 
-  /** Returns the refusal of a further request if the node is at one of its limits, else null. */
+  /** Returns an `overloaded` error if this node has no room for another request; otherwise null. */
   whyFull(inFlight: number): DynamoError | null {
     const whyShared = this.transferShare.whyFull(inFlight);
     const why = whyFull(this.node.config, inFlight, this.node.conversations.bytes) ??
@@ -49,7 +49,7 @@ export class Requests {
     return refusal("overloaded", why);
   }
 
-  /** Sends the outcome to its requester. The conversation must still be open; end it afterwards. */
+  /** Sends a request's outcome to the client or forwarder. The conversation must still be open. */
   finish({ coordinator: { id }, origin }: Conversation, outcome: ClientReply): void {
     assert(
       this.node.conversations.isOpen(id),
@@ -77,7 +77,7 @@ export class Requests {
     }
   }
 
-  /** Ends a request that was admitted. */
+  /** Answers a client's request that `admit` has accepted, and stops counting it as in flight. */
   answerClient(request: number, reply: ClientReply | ListReply): void {
     this.node.out.respond(request, reply);
     this.inFlight--;
@@ -86,7 +86,7 @@ export class Requests {
     else this.node.counters.requestsServed++;
   }
 
-  /** The reads and writes of clients that this node is coordinating at `now`. */
+  /** Returns the progress of the gets and writes that this node is coordinating. */
   underWay(now: Micros): RequestProgress[] {
     return this.node.conversations.all.flatMap(({ coordinator, origin }) => {
       const isAsked = coordinator instanceof PutCoordinator ||
@@ -95,7 +95,10 @@ export class Requests {
     });
   }
 
-  /** Tells how a request went, once no replica is waited for. Its conversation must still be open. */
+  /**
+   * Reports to observers how a request and each of its replicas fared. Call this when the request
+   * stops waiting for replicas, before ending the conversation.
+   */
   report(
     coordinator: GetCoordinator | PutCoordinator,
     method: ClientRequest["method"],
