@@ -1,4 +1,4 @@
-/** What a node has in memory for requests and repairs is bounded in bytes, not only in number. */
+/** Tests that a node limits the bytes, not only the number, of its open requests and repairs. */
 import assert from "node:assert/strict";
 import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { Version } from "../versions/versions.ts";

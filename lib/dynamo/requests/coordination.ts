@@ -1,6 +1,6 @@
 /**
- * Carries out a request here: as a read, as a write, or for a delete without a context as both in
- * turn.
+ * Starts a request that this node coordinates. A get is a read, and a put or a delete is a write. A
+ * delete without a context first reads the key, to find the versions that it must replace.
  */
 import type { Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";

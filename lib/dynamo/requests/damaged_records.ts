@@ -1,8 +1,10 @@
 /**
- * Replaces a damaged record by the merge of what *every* other primary holds: one missing answer
- * could be the one that mattered. Until then its reads fail, and are never taken for absent. If
- * none of them holds anything, the record is given up, and a mark takes its place (`isLost` of
- * `StoredRecord`), so that the key still does not look absent.
+ * Replaces a damaged local record with the merge of the other owners' copies. *Every* other owner
+ * must answer, because any of them may hold the only other copy of a write. Until then, local reads
+ * of the record fail, so the key never looks absent.
+ *
+ * If no owner has a copy, a mark of the loss replaces the record (`StoredRecord.isLost`): see "When
+ * a disk fails" in docs/design.md.
  */
 import type { NodeContext } from "../node_context.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
@@ -11,7 +13,7 @@ import { merged } from "../versions/sound.ts";
 import type { Siblings } from "../versions/versions.ts";
 import { PutCoordinator } from "./put_coordinator.ts";
 
-/** Asks the other holders of one damaged record for their copies. */
+/** Collects the other nodes' copies of one damaged record. */
 export class RecordRescue {
   readonly kind = "record-rescue";
   merged: Siblings = [];
@@ -22,7 +24,10 @@ export class RecordRescue {
 
 export class DamagedRecords {
   private readonly underWay = new Set<string>();
-  /** Damaged records that are still to be replaced, and when the others were last asked for each. */
+  /**
+   * The keys of damaged records that await repair, each with the time when peers were last asked
+   * for it (-Infinity if never). Holds at most `damagedMax` keys.
+   */
   private readonly damaged = new Map<string, Micros>();
 
   constructor(private readonly node: NodeContext) {}
@@ -30,7 +35,9 @@ export class DamagedRecords {
   recover(key: string): void {
     const { node } = this;
     if (this.underWay.has(key)) return;
-    // A write that was committed here counts this copy, and may not have reached the others yet.
+    // Wait until this node's open writes of the key have ended. Such a write may have counted the
+    // damaged copy towards W and not have reached the other owners yet, so their copies may lack
+    // it.
     const isWritten = node.conversations.some((each) =>
       each instanceof PutCoordinator && each.key === key
     );
@@ -52,29 +59,34 @@ export class DamagedRecords {
     }
   }
 
-  /** For damage that a peer's repair has found: two damaged owners would set each other off for ever. */
+  /**
+   * Starts the repair of a damaged record, unless peers were asked for it within `patienceMs`.
+   * Without the pause, two owners with damaged copies would trigger each other's repair endlessly.
+   */
   recoverAfterPause(key: string): void {
     const { out: { now }, config } = this.node;
     const sinceUs = Math.abs(now - (this.damaged.get(key) ?? -Infinity));
     if (sinceUs >= config.patienceMs * MICROS_PER_MS) this.recover(key);
   }
 
-  /** A scan has found a damaged record: it is replaced at the next look. */
+  /**
+   * Queues a damaged record that a scan has found for `recoverAgain`, if this node owns the key.
+   */
   noteDamaged(key: string): void {
     if (this.node.ownership.isPrimaryOf(key)) this.remember(key);
   }
 
   /**
-   * Replaces the damaged records that a scan has found, or that could not be replaced as an owner was
-   * away. Nothing else would: where the other owners have nothing, no comparison finds a difference.
+   * Tries to repair all queued damaged records; each tick of the scrub calls this. Anti-entropy is
+   * not enough: if the other owners have no copy, comparing trees finds no difference.
    */
   recoverAgain(): void {
     for (const key of this.damaged.keys()) this.recover(key);
   }
 
   /**
-   * The other primaries. A sole primary asks all members: a former owner or a stand-in may have the
-   * only copy that is left, and not have handed it over yet.
+   * Returns the nodes to ask for a damaged record: the key's other owners. A sole owner asks all
+   * peers, because a former owner or a stand-in may still hold the last copy.
    */
   private otherHolders(key: string): readonly NodeId[] {
     const { self, membership, peers } = this.node;
@@ -83,13 +95,14 @@ export class DamagedRecords {
     return primaries.length > 0 ? primaries : peers;
   }
 
-  /** `reply` is null where the call has failed. */
+  /** Counts one peer's answer about a damaged record. `reply` is null if the call has failed. */
   onReply(rescue: RecordRescue, reply: PeerReply | null): void {
     if (reply?.status === "record") {
       rescue.merged = merged(this.node.versioning, rescue.merged, reply.siblings);
       rescue.answered++;
     } else if (reply?.status === "error" && reply.error.code === "record-damaged") {
-      // It has nothing to give either: each damaged copy would wait for the other.
+      // A peer whose copy is damaged too counts as having answered. Otherwise two owners with
+      // damaged copies would wait for each other forever.
       rescue.answered++;
     } else rescue.failed++;
     const haveAllAnswered = rescue.answered === rescue.asked;
@@ -112,7 +125,7 @@ export class DamagedRecords {
     if (!records.change(key, { kind: "recover", siblings }, out)) this.onNotRecovered(key);
   }
 
-  /** The record is readable again. `isLost`: nobody had anything to replace it. */
+  /** Ends the repair of a damaged record. `isLost` is true if no node had a copy of the record. */
   onRecovered(key: string, isLost: boolean): void {
     this.underWay.delete(key);
     this.damaged.delete(key);

@@ -22,10 +22,10 @@ export function isLastResort(origin: Origin): boolean {
 }
 
 /**
- * Why a delete without a context is refused; null if the key's range is not in doubt. Such a delete
- * removes only what it reads, so a missing disk would bring the other values back. News of a doubt
- * takes time to spread, so every node on the way checks: the forwarder, the coordinator and each
- * replica.
+ * Returns the error for a delete without a context if the key's range is in doubt; otherwise null.
+ * Such a delete removes only the values that it reads, so a missing disk that returns would bring
+ * other values back. News of a doubt takes time to spread, so the forwarder, the coordinator and
+ * each replica all check. See "Ranges in doubt" in docs/design.md.
  */
 export function whyNoBlindDelete({ recovery, out }: NodeContext, key: string): DynamoError | null {
   const isInDoubt = recovery.doubts.areOpen && recovery.doubts.covers(positionOf(key));

@@ -1,6 +1,6 @@
 /**
- * What a coordinator does when its own disk fails to store a write. The other owners may still
- * reach W, so the write need not fail. But it must not be made twice, or one put would leave two
+ * Handles a write that its coordinator's own disk fails to store. The other owners may still reach
+ * W, so the write need not fail. But the write must not be made twice, or one put would leave two
  * versions. There are three cases:
  *
  * 1. The record was already sent to the replicas, in parallel with the local commit. The write
@@ -10,10 +10,10 @@
  * 3. Nothing was sent, but the disk may have the write, or no other node is left to try. The client
  *    gets the error.
  *
- * In case 1 the replicas hold a dot that this disk may not know. To avoid issuing that dot again,
- * the node replaces its actors, which makes clocks longer. So after a failure `LocalRecords` stores
- * before it sends, unless no other node can coordinate. Every write still tries the disk, so the
- * node resumes normal work as soon as a store succeeds.
+ * In case 1 the replicas hold a dot that this disk may lack. To avoid issuing that dot again, the
+ * node replaces its actors, which makes clocks longer. So after a failure, `LocalRecords` stores
+ * each write before it is sent, unless no other node can coordinate. Every write still tries the
+ * disk, so the node resumes normal work as soon as a store succeeds.
  */
 import type { NodeContext } from "../node_context.ts";
 import { type DynamoError, refusal } from "../types/errors.ts";
@@ -40,7 +40,8 @@ export class FailedDisk {
       !this.node.out.guard("store-unsure", !error.definite)
     ) {
       conversations.end(id);
-      // After `overloaded`, nodes of every release ask the next owner.
+      // Refuse with the code `overloaded`, on which a forwarder of any release tries the next
+      // owner.
       const why = refusal("overloaded", `The disk of ${self} is full or fails`);
       writes.passOn({ ...put.request, context: put.context }, put.startedAt, origin, why);
     } else writes.onChangeFailed(id, error);

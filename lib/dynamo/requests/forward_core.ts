@@ -1,6 +1,10 @@
 /**
- * Requests that reach a node outside the key's primaries are forwarded, once, to a node that can
- * coordinate (SOSP 2007, section 4.5). Also here: how a coordinator recognises a copy of a forward.
+ * The rules of forwarding (SOSP 2007, section 4.5). A node that cannot coordinate a request,
+ * usually because it does not own the key, forwards the request to an owner. That owner never
+ * forwards the request further.
+ *
+ * `ForwardCore` tracks one request at the forwarding node. `KnownForwards` lets the receiving node
+ * recognise duplicates of a forwarded write. `forward_driver.ts` does the sending.
  */
 import type { Guarding } from "../types/guards.ts";
 import type { ClientReply, ClientRequest } from "../types/client_messages.ts";
@@ -14,7 +18,11 @@ import { IdTable } from "../util/id_table.ts";
 
 export class ForwardCore {
   readonly kind = "forward";
-  /** Calls that may have arrived and are not answered: a write must not be tried elsewhere. */
+  /**
+   * The number of candidates that were asked and may still carry the request out. `ForwardDriver`
+   * lowers the count when a candidate has certainly not taken the request, or a call for a get has
+   * failed. A write goes to the next candidate only at 0, so that it is never made twice.
+   */
   pending = 0;
   readonly reasons: string[] = [];
   readonly tried: NodeId[] = [];
@@ -23,7 +31,7 @@ export class ForwardCore {
   constructor(
     readonly id: number,
     readonly request: ClientRequest,
-    /** Who may coordinate, the preferred first. */
+    /** The nodes that may coordinate the request, in order of preference. */
     candidates: readonly NodeId[],
     readonly requestId: string,
     readonly timeoutMs: number,
@@ -36,14 +44,14 @@ export class ForwardCore {
     return this.request.key;
   }
 
-  /** Adds nodes that could coordinate and are not candidates yet. */
+  /** Appends the nodes to the candidates, except those that are already listed or were tried. */
   addCandidates(nodes: readonly NodeId[]): void {
     for (const node of nodes) {
       if (!this.tried.includes(node) && !this.candidates.includes(node)) this.candidates.push(node);
     }
   }
 
-  /** The next node to try; undefined when all have been. */
+  /** Takes the next candidate and counts it as pending. Returns undefined if none is left. */
   nextCandidate(): NodeId | undefined {
     const next = this.candidates.shift();
     if (next !== undefined) {
@@ -57,7 +65,6 @@ export class ForwardCore {
     return this.candidates.length;
   }
 
-  /** Removes candidates that are not to be tried any more. */
   drop(isUnfit: (node: NodeId) => boolean): void {
     this.candidates = this.candidates.filter((node) => !isUnfit(node));
   }
@@ -78,25 +85,25 @@ export class ForwardCore {
     };
   }
 
-  /**
-   * The part of the client's timeout that is left for the coordinator, ms, less a tenth for its
-   * answer's way back.
-   */
+  /** Returns the coordinator's timeout: the client's remaining time, less 10% for the way back. */
   remainingMs(now: Micros): number {
     const leftMs = this.timeoutMs - (now - this.startedAt) / 1_000;
     return Math.max(1, Math.floor(leftMs * 0.9));
   }
 }
 
-/** What a node knows about its peers when it chooses among them. */
+/** What a node knows about its peers when it chooses a coordinator among them. */
 export interface PeerView {
-  /** Calls under way to the peer. */
+  /** Returns the number of this node's unanswered calls to the peer. */
   load(node: NodeId): number;
-  /** How long its last answer to a read took, µs; undefined before the first. */
+  /** Returns how long the peer's last answer to a read took; undefined before the first answer. */
   lastReadUs(node: NodeId): Micros | undefined;
 }
 
-/** Who should coordinate, the preferred first: the choices of sections 4.5, 5 and 6.4 of the paper. */
+/**
+ * Orders the primaries by preference as coordinators (sections 4.5, 5 and 6.4 of the paper).
+ * `hinted` is the node that answered the client's preceding read first.
+ */
 export function rankCoordinators(
   primaries: readonly NodeId[],
   choice: CoordinatorChoice,
@@ -110,12 +117,13 @@ export function rankCoordinators(
     case "random":
       return shuffled(random, primaries);
     case "fastest": {
-      // The client's own experience comes first, then this node's.
+      // Prefer the node that was fastest for the client, then use this node's own measurements.
       const readUs = (node: NodeId) => node === hinted ? -Infinity : peers.lastReadUs(node) ?? 0;
       return primaries.toSorted((a, b) => readUs(a) - readUs(b));
     }
     case "least-loaded": {
-      // The power of two choices: nearly the balance of asking all, without the herd.
+      // Take the less loaded of two random primaries ("the power of two choices"). Always taking
+      // the least loaded primary would send all forwarders to the same node at once.
       if (primaries.length === 0) return [];
       const one = primaries[below(random, primaries.length)] as NodeId;
       const two = primaries[below(random, primaries.length)] as NodeId;
@@ -125,40 +133,52 @@ export function rankCoordinators(
   }
 }
 
-/** A forward that this node has taken on. */
+/**
+ * A forwarded write that this node has admitted. `reply` is null until the write has an outcome,
+ * and `waiting` holds the ids of the peer requests that wait for that outcome.
+ */
 interface Known {
   readonly waiting: number[];
   reply: ClientReply | null;
 }
 
-/** What is remembered of one start of a forwarding node. */
+/** What this node remembers about the writes that one boot of one peer has forwarded. */
 interface Sender {
   readonly name: string;
-  /** Its node and data directory: incarnations count within it. */
+  /** The sender's node id and directory id. Incarnations are comparable only within one origin. */
   readonly origin: string;
   readonly incarnation: number;
-  /** By sequence number. */
+  /** The sender's forwarded writes that are still remembered, by sequence number. */
   readonly known: IdTable<Known>;
-  /** Up to this sequence number, a request that is not known was forgotten; 0 at first. */
+  /**
+   * A write with a sequence number up to this value is refused unless it is in `known`, because it
+   * may already have been carried out or refused. Starts at 0 and only grows: when a write is
+   * forgotten, or refused for lack of room.
+   */
   forgottenTo: number;
 }
 
 type ForwardDecision =
-  /** Not seen before: coordinate it. */
+  /** The forwarded write is new, and this node should coordinate it. */
   | { readonly kind: "new" }
-  /** A copy of one under way: it will be answered with it. */
+  /** The request duplicates a write that is under way, and will get that write's reply. */
   | { readonly kind: "waiting" }
-  /** A copy of one that is done, or refused for certain. */
+  /** The request duplicates a finished write, or is refused. The caller must send `reply`. */
   | { readonly kind: "answered"; readonly reply: PeerReply };
 
 /**
- * Remembers forwarded writes for as long as they may run. Afterwards it keeps only a number for
- * each sender, below which everything was forgotten: a copy that the network held back for hours
- * must not write again.
+ * Remembers forwarded writes and their replies, so that a duplicate message does not write twice.
+ *
+ * A write is remembered for as long as it may run. After that, only the highest forgotten sequence
+ * number of each sender is kept. That number is enough to refuse a duplicate that the network has
+ * delayed for hours.
  */
 export class KnownForwards {
   private readonly senders = new Map<string, Sender>();
-  /** The latest incarnation of which something was forgotten, by origin: what is older is too old. */
+  /**
+   * For each origin (node and directory), the highest incarnation from which a write was forgotten.
+   * Unknown writes from lower incarnations are refused, so their senders need not be remembered.
+   */
   private readonly floors = new Map<string, number>();
   private count = 0;
 
@@ -182,13 +202,14 @@ export class KnownForwards {
       sender === undefined ||
       this.out.guard("forward-forgotten", sequence <= sender.forgottenTo || this.isOutdated(sender))
     ) {
-      // Whether it is a copy cannot be told any more.
+      // The id is malformed, or so old that this node cannot tell whether the write is a duplicate.
       const why = `Request ${requestId} came too late: it may have been carried out already`;
       return refused("too-late", why);
     }
     this.senders.set(sender.name, sender);
     if (this.count >= this.countMax) {
-      // The refusal is definite: no copy of it may be carried out when there is room again.
+      // The sender will take this refusal as proof that nothing was written. So a duplicate of the
+      // write must be refused too, even when there is room again.
       sender.forgottenTo = sequence;
       return refused("overloaded", "This node remembers as many forwarded writes as it may");
     }
@@ -198,7 +219,7 @@ export class KnownForwards {
     return { kind: "new" };
   }
 
-  /** Keeps the reply for copies to come; returns who waits for it. */
+  /** Keeps a write's reply for later duplicates, and returns the peer requests that wait for it. */
   answer(requestId: string, reply: ClientReply): readonly number[] {
     const known = this.senders.get(senderIn(requestId))?.known.get(sequenceOf(requestId));
     if (known === undefined) return [];
@@ -217,11 +238,12 @@ export class KnownForwards {
     const { origin, incarnation } = sender;
     const floor = this.floors.get(origin) ?? 0;
     this.floors.set(origin, Math.max(incarnation, floor));
-    // All senders are looked at, so not after every write: only those that have restarted are dropped.
+    // `dropOutdated` scans all senders, which is too slow for every write. Only a restart makes a
+    // sender outdated, so scan only when the incarnation differs from the highest one seen here.
     if (incarnation !== floor) this.dropOutdated();
   }
 
-  /** Drops senders that have restarted since, once none of their requests is known. */
+  /** Forgets the senders that have since restarted and have no remembered writes left. */
   private dropOutdated(): void {
     for (const [name, sender] of this.senders) {
       if (this.isOutdated(sender) && sender.known.size === 0) this.senders.delete(name);
@@ -232,7 +254,7 @@ export class KnownForwards {
     return incarnation < (this.floors.get(origin) ?? 0);
   }
 
-  /** The sender of a request, known or new; undefined for a malformed id. */
+  /** Returns the request's sender, or a new entry for it. Returns undefined for a malformed id. */
   private senderOf(requestId: string): Sender | undefined {
     const name = senderIn(requestId);
     const present = this.senders.get(name);
@@ -248,7 +270,7 @@ function refused(code: ErrorCode, why: string): ForwardDecision {
   return { kind: "answered", reply: { status: "error", error: refusal(code, why) } };
 }
 
-/** `origin/incarnation/sequence`, the sequence being above 0. */
+/** Returns the id of a forwarded request. `sequence` must be at least 1. */
 export function formatRequestId(origin: string, incarnation: number, sequence: number): string {
   return `${origin}/${incarnation}/${sequence}`;
 }
@@ -257,7 +279,7 @@ function senderIn(requestId: string): string {
   return requestId.slice(0, requestId.lastIndexOf("/"));
 }
 
-/** The sequence number in a request id; 0, as if it were forgotten, where there is none. */
+/** Returns the sequence number in a request id. A malformed number gives 0, which is refused. */
 function sequenceOf(requestId: string): number {
   const sequence = Number(requestId.slice(requestId.lastIndexOf("/") + 1));
   return Number.isSafeInteger(sequence) ? sequence : 0;

@@ -6,7 +6,7 @@ import { ForwardCore, KnownForwards, rankCoordinators } from "./forward_core.ts"
 import { Outbox } from "../outbox.ts";
 import { KNOBS } from "../types/knobs.ts";
 
-/** What becomes of a forwarded write: the kind of the decision, or the code of the refusal. */
+/** Offers a forwarded write, and returns the kind of the decision or the code of the refusal. */
 function admitted(known: KnownForwards, requestId: string, peerRequest = 1): string {
   const decision = known.admit(requestId, peerRequest);
   if (decision.kind !== "answered") return decision.kind;
@@ -54,9 +54,8 @@ Deno.test("coordinator choice: each strategy ranks every primary once", () => {
     () => rankCoordinators(primaries, "least-loaded", undefined, peers, random)[0],
   );
   const times = (node: string) => heads.filter((head) => head === node).length;
-  // Two of three are drawn, with repetition: the least loaded leads unless neither draw is it
-  // (4/9),
-  // the most loaded only if both are (1/9).
+  // Two of the three nodes are drawn, with repetition. The least loaded node comes first if either
+  // draw picks it (5/9), and the most loaded node only if both draws do (1/9).
   assert.ok(times("b") > times("c") && times("c") > times("a"), `${heads}`);
 });
 

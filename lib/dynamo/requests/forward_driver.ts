@@ -1,6 +1,6 @@
 /**
- * How a replica forwards requests for keys that it does not own, and accepts those forwarded to it.
- * The rules are in `forward_core.ts`.
+ * Forwards the requests that this node cannot coordinate, and admits those that peers forward to
+ * it. The rules are in `forward_core.ts`.
  */
 import type { Conversation, Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -14,7 +14,10 @@ import { whyNoBlindDelete } from "./disk_limits.ts";
 import { formatRequestId, ForwardCore, rankCoordinators } from "./forward_core.ts";
 import { resolveOptions, validateRequest } from "./request_options.ts";
 
-/** How long a forward is remembered, in its own timeouts: the sender's and the receiver's. */
+/**
+ * How long a forwarded write is remembered, in multiples of its timeout: once for the sender's
+ * wait, and once for the receiver's.
+ */
 const LIFETIME_TIMEOUTS = 2;
 
 export class ForwardDriver {
@@ -23,8 +26,8 @@ export class ForwardDriver {
   constructor(private readonly node: NodeContext, private readonly coordination: Coordination) {}
 
   /**
-   * Sends the request to the node that should coordinate it. `startedAt` (µs) is when it came: this node
-   * may have read for it first.
+   * Forwards a request to the node that should coordinate it. The timeout runs from `startedAt`,
+   * when the request arrived, which is in the past if this node has already worked on the request.
    */
   start(request: ClientRequest, origin: Origin, startedAt: Micros = this.node.out.now): void {
     const id = this.node.out.nextId();
@@ -41,8 +44,8 @@ export class ForwardDriver {
       ? ranked
       : this.candidatesAmong(ranked, sloppy);
     this.sent++;
-    // Incarnations go up with every start on one data directory. An older copy of the disk can
-    // bring one back, but then the boot number differs.
+    // The request id must differ from the ids of earlier boots. The incarnation rises with every
+    // boot, but a node that starts on a backup can repeat one. So the id includes the boot number.
     const { dataId, bootNumber } = this.node.boot;
     const start = this.node.incarnation * BOOT_NUMBERS + bootNumber;
     const requestId = formatRequestId(`${this.node.self}.${dataId}`, start, this.sent);
@@ -56,9 +59,10 @@ export class ForwardDriver {
   }
 
   /**
-   * The preferred first. With a sloppy quorum, nodes that are silent or believed down are not asked: one
-   * that is paused or cut off would cost a write its whole timeout, while this node and other stand-ins
-   * can serve it at once.
+   * Returns the candidates for coordinating a request: responsive nodes first, then overdue ones. A
+   * strict request tries nodes that are believed down last. A sloppy request skips those, and also
+   * the silent nodes: a paused or cut-off coordinator would cost a write its whole timeout, while
+   * this node and other stand-ins can serve the write at once.
    */
   private candidatesAmong(ranked: readonly NodeId[], sloppy: boolean): NodeId[] {
     const isUp = (node: NodeId) => this.node.liveness.isUp(node);
@@ -93,8 +97,8 @@ export class ForwardDriver {
   }
 
   /**
-   * No primary can be reached, or has taken a write. With a sloppy quorum this node coordinates by
-   * itself.
+   * Coordinates a sloppy request that no primary has taken. Fails the request if its quorum is
+   * strict, or if this node is not a member.
    */
   private onNobodyLeft(conversation: Conversation, forward: ForwardCore): void {
     const { sloppy } = resolveOptions(forward.request, this.node.config);
@@ -115,7 +119,7 @@ export class ForwardDriver {
     } else if (reply.status === "error" && mayTryElsewhere(reply.error)) {
       forward.pending--;
       forward.reasons.push(reply.error.message);
-      // A node that refuses because it is not an owner says who is, if it knows.
+      // A `wrong-owner` refusal may have brought a newer register, so look the owners up again.
       const owners = this.node.ownership.primariesOf(forward.key).filter((id) =>
         id !== this.node.self
       );
@@ -146,7 +150,7 @@ export class ForwardDriver {
   private fail(conversation: Conversation, forward: ForwardCore): void {
     const { node } = this;
     const error = forward.failure();
-    // This node would coordinate itself if its data were known to be complete.
+    // If this node owns the key but its disk is not trusted yet, tell the client that reason too.
     const isOwn = node.ownership.primariesOf(forward.key).includes(node.self);
     const why = isOwn && !node.ownership.isTrustedFor(forward.key)
       ? node.ownership.whyUntrusted(forward.key)
@@ -161,8 +165,9 @@ export class ForwardDriver {
   }
 
   /**
-   * A silent coordinator may still be writing, so only a read is tried elsewhere: at candidates
-   * that are not silent too, and if none is left at this node itself.
+   * Tries another coordinator for a get whose coordinator is late. A write is never repeated here,
+   * because the late coordinator may still be writing. A sloppy get skips candidates that are
+   * overdue or believed down, and this node coordinates the get if none is left.
    */
   onPatienceOver(conversation: Conversation, forward: ForwardCore): void {
     if (forward.request.method !== "get" || !this.mayRepeat(forward)) return;
@@ -172,7 +177,10 @@ export class ForwardDriver {
     else this.tryNext(conversation, forward);
   }
 
-  /** A second coordinator doubles a read's work, and is no quicker unless R other owners are quick. */
+  /**
+   * True if a late get is worth sending to a second coordinator, which doubles the work. In an
+   * overload, that needs R other owners that are quick, or all other owners if there are fewer.
+   */
   private mayRepeat({ key, request, tried, startedAt, timeoutMs }: ForwardCore): boolean {
     const { config, counters, hedges, ownership, self } = this.node;
     const endsAt = startedAt + timeoutMs * MICROS_PER_MS;
@@ -188,15 +196,15 @@ export class ForwardDriver {
     this.fail(conversation, forward);
   }
 
-  /** Another node has forwarded a request to this one. */
+  /** Coordinates a request that a peer has forwarded, unless it is refused or is a duplicate. */
   onForwarded(id: number, from: NodeId, forwarded: RequestOf<"forward">): void {
     const origin = this.admit(id, from, forwarded);
     if (origin !== null) this.coordination.start(forwarded.request, origin);
   }
 
   /**
-   * Whom to answer when the forwarded request is carried out here; null when it is refused or a
-   * copy.
+   * Checks a forwarded request, and returns the origin that gets its reply. Returns null if the
+   * request was refused or is a duplicate, and so must not be coordinated.
    */
   private admit(
     id: number,
@@ -223,7 +231,7 @@ export class ForwardDriver {
     return null;
   }
 
-  /** Why this node does not carry out now what the peer forwards; null if it does. */
+  /** Returns the error with which this node refuses a forwarded request, or null to accept it. */
   private whyRefused(from: NodeId, key: string): DynamoError | null {
     const { node } = this;
     return node.removal.whyRefused(from) ??
@@ -233,9 +241,9 @@ export class ForwardDriver {
   }
 
   /**
-   * Refuses a forwarded write for certain. Its sender may try another owner, or tell the client that
-   * nothing was stored. So a later copy must be refused too, even if the reason is gone by then: this
-   * node may own the key, or a removed node may have been let in again.
+   * Refuses a forwarded write, and remembers the refusal. The sender may then try another owner, or
+   * tell the client that nothing was stored. So a later duplicate must be refused too, even if the
+   * reason is gone by then, for example because this node has become an owner of the key.
    */
   refuseForGood(requestId: string, error: DynamoError): void {
     const { node } = this;

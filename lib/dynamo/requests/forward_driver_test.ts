@@ -1,4 +1,4 @@
-/** Forwards of a node that is not a primary of the key, and primaries that it believes down. */
+/** Tests where a node forwards a request when the key's primaries are slow or believed down. */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
 import { Replica } from "../replica.ts";
@@ -19,7 +19,7 @@ class NodeHarness {
   private readonly replica: Replica;
   private timer: Extract<Effect, { kind: "timer" }> | null = null;
 
-  /** The node is the first that is a primary of {@link KEY}, or the first that is not. */
+  /** Starts the first node that has the given role for {@link KEY}. */
   constructor(role: "nonPrimary" | "primary" = "nonPrimary") {
     const config = clusterConfig({ n: 3 });
     const members = IDS.map((id) => ({ id, url: `http://${id}`, weight: 1, dataId: "d1" }));
@@ -36,7 +36,7 @@ class NodeHarness {
     return this.replica.self;
   }
 
-  /** The effects of an event `after` µs after the start. */
+  /** Delivers an event `after` µs after the start, and returns its effects. */
   step(after: number, event: Event): readonly Effect[] {
     const effects: Effect[] = [];
     this.replica.step(START + after, event, effects);
@@ -44,7 +44,7 @@ class NodeHarness {
     return effects;
   }
 
-  /** The effects of all timers until `after` µs after the start. */
+  /** Fires all timers up to `after` µs after the start, and returns their effects. */
   until(after: number): readonly Effect[] {
     const effects: Effect[] = [];
     while (this.timer !== null && this.timer.at <= START + after) {
@@ -55,7 +55,7 @@ class NodeHarness {
     return effects;
   }
 
-  /** A message arrives from this peer. */
+  /** Delivers a message from the peer, which shows that the peer is alive. */
   receiveFrom(after: number, from: string): void {
     this.step(after, {
       kind: "peer",
@@ -71,14 +71,14 @@ function client(id: number, request: Partial<ClientRequest>): Event {
   return { kind: "client", id, request: { ...put, ...request } as ClientRequest };
 }
 
-/** The effects of a request `silence` µs after the last message from any peer. */
+/** Returns the effects of a request that comes `silence` µs after the last message of any peer. */
 function asked(request: Partial<ClientRequest>, silence: number): readonly Effect[] {
   const node = new NodeHarness();
   node.until(silence);
   return node.step(silence, client(1, request));
 }
 
-/** The nodes that the request was forwarded to. */
+/** Returns the nodes to which the effects forward a request. */
 function forwardedTo(effects: readonly Effect[]): string[] {
   return effects.flatMap((each) =>
     each.kind === "call" && each.request.method === "forward" ? [each.to] : []
@@ -111,7 +111,7 @@ for (const method of ["put", "get"] as const) {
   });
 }
 
-/** µs without an answer after which other primaries are preferred, and none is forwarded to. */
+/** Times in µs. A primary that owes an answer is overdue after A_MOMENT, silent after A_WHILE. */
 const A_MOMENT = 30_000;
 const A_WHILE = 120_000;
 const PATIENCE = 500_000;

@@ -1,4 +1,4 @@
-/** What a node does with the answers to a request that it has forwarded, and with one forwarded to it. */
+/** Tests how a node handles replies to its forwards, and requests that peers forward to it. */
 import assert from "node:assert/strict";
 import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { positionOf } from "../ring/position.ts";
@@ -28,7 +28,7 @@ const error = (code: ErrorCode, definite = true): PeerReply => ({
   error: { code, message: `it says ${code}`, definite },
 });
 
-/** A node that does not own the key, and has forwarded a request to FIRST. */
+/** Returns a node that does not own the key, and has forwarded the request to FIRST. */
 function forwarding(request: ClientRequest, config: Partial<ClusterConfig> = {}) {
   const harness = new ReplicaHarness(OUTSIDER, { gossipIntervalMs: 0, ...config });
   harness.step({ kind: "client", id: 1, request });
@@ -45,7 +45,7 @@ function forwarding(request: ClientRequest, config: Partial<ClusterConfig> = {})
   return { harness, next, reply };
 }
 
-/** What follows the first answer: the next node that is asked, this node itself, or a reply. */
+/** Answers a forward, and returns what follows: the next node asked, "itself", or the outcome. */
 function after(request: typeof PUT | typeof GET, answer: PeerReply): string {
   const { harness, next, reply } = forwarding(request);
   assert.equal(reply(answer), FIRST);
@@ -93,7 +93,7 @@ Deno.test("forwarded: with a sloppy quorum this node coordinates when all owners
   }
 });
 
-/** The key's range with new owners. */
+/** Returns a register that gives the key's range to `owners`. */
 function movedTo(...owners: string[]): RangeRegister[] {
   const { ring } = new ReplicaHarness(OUTSIDER).replica;
   const { start, end } = ring.range(ring.rangeAt(positionOf(KEY)));

@@ -1,8 +1,9 @@
 /**
- * One read, coordinated: ask the first N nodes, merge what R of them answer, reply, then go on
- * listening so that stale replicas can be repaired (SOSP 2007, sections 4.5 and 5).
+ * Merges the replies to one read, and decides when the read has succeeded or failed (SOSP 2007,
+ * sections 4.5 and 5). `Reads` does the sending.
  *
- * Pure bookkeeping: `Reads` sends, this decides.
+ * The coordinator asks the first N healthy nodes, and answers the client with the merge of the
+ * first R replies. It then waits for the remaining replies, to find stale replicas for read repair.
  */
 import type { Place, Placement } from "../ring/placement.ts";
 import type { ClientRequest, ReadReply } from "../types/client_messages.ts";
@@ -16,23 +17,27 @@ import { type InconclusiveAnswers, inconclusiveAnswers } from "./inconclusive_an
 import { ReplicaResponses } from "./replica_responses.ts";
 import type { ResolvedOptions } from "./request_options.ts";
 
-/** Why a record is read: for a client, or ahead of a delete that came without a context. */
+/** A read serves either a client's get, or a delete that came without a context. */
 export type ReadPurpose = "get" | "delete";
 
 export class GetCoordinator {
   readonly kind = "get";
   readonly responses: ReplicaResponses;
-  /** The merge of all answers so far. */
+  /** The merge of the siblings in all replies so far, tombstones included. */
   merged: Siblings = [];
-  /** When the client had its answer; later replies only feed read repair. */
+  /** When the read succeeded or failed; null until then. Later replies only serve read repair. */
   repliedAt: Micros | null = null;
-  /** Replicas that were believed down already when they were asked. */
+  /** The replicas that were already believed down when this read asked them. */
   readonly suspects: NodeId[] = [];
-  /** Replicas whose answers are late. Their answers still count, but the read does not rely on them. */
+  /** The replicas whose replies are late. A late reply still counts, but is not relied on. */
   readonly late: NodeId[] = [];
   /** True if this node's disk was trusted when it began to load the record. */
   wasOwnDiskTrusted = false;
-  /** The places that are not asked yet; null where all N are asked at once, as in the paper. */
+  /**
+   * Under `readFanout: quorum`, `places` holds the replicas that the read has not asked yet, and
+   * `lateAt` is when it stops relying on those that it has asked: see `read_fanout.ts`. Null if the
+   * read asks all N replicas at once, as in the paper.
+   */
   reserve: { readonly places: Place[]; lateAt: Micros | null } | null = null;
 
   constructor(
@@ -62,38 +67,44 @@ export class GetCoordinator {
   }
 
   /**
-   * R replies are in, PR of them from primaries. A stand-in that holds nothing counts only when no
-   * primary is left to wait for, and "absent" needs a reply of at least one primary.
+   * True if at least R replies count, with at least `primariesNeeded` of them from primaries.
+   * Inconclusive replies do not count. An empty reply from a stand-in counts only when no primary
+   * is left to wait for, because a stand-in normally lacks the key even if the key exists.
    */
   get enough(): boolean {
     return this.counted - this.inconclusive.nodes.length >= this.options.r &&
       this.surePrimaries >= this.primariesNeeded;
   }
 
-  /** The answers that cannot say what the key lacks, and so do not count. Mostly there are none. */
+  /** The replies that do not count towards R, because their replicas may lack values of the key. */
   get inconclusive(): InconclusiveAnswers {
     return inconclusiveAnswers(this.responses, this.merged, this.purpose);
   }
 
-  /** Primaries whose answers count. */
+  /** The number of primaries that have replied, not counting inconclusive replies. */
   get surePrimaries(): number {
     return this.responses.answeredPrimaries - this.inconclusive.primaries;
   }
 
+  /**
+   * How many primaries must reply: PR, but at least one if the read has found no version or the
+   * range is lost. Stand-ins alone cannot show that a key is absent.
+   */
   get primariesNeeded(): number {
     return Math.max(this.options.pr, this.merged.length === 0 || this.inconclusive.isLost ? 1 : 0);
   }
 
-  /** The replicas whose answers the read relies on: asked, and neither late nor believed down. */
+  /** Returns the replicas that still owe a reply, except those in `late` or `suspects`. */
   awaited(): NodeId[] {
     return this.responses.silent()
       .filter((node) => !this.late.includes(node) && !this.suspects.includes(node));
   }
 
-  /** Too few are left to answer for {@link enough} ever to hold. */
+  /** True if the read should fail, because too few replicas can still reply for it to succeed. */
   get hopeless(): boolean {
     const { answered, pending } = this.responses;
-    // A client may write at once to a lost range, and must not wait for replicas that are late.
+    // If the key's range is lost, fail without waiting for late or suspected replicas, so that the
+    // client can go on to write the key at once.
     return pending === 0 || (this.inconclusive.isLost && this.awaited().length === 0)
       ? !this.enough
       : answered + pending < this.options.r || this.lacksPrimaries;
@@ -112,7 +123,7 @@ export class GetCoordinator {
     return isPrimaryLeft ? answered - emptyStandIns : answered;
   }
 
-  /** Whether no replica is waited for any more. */
+  /** True if every replica that was asked has replied or failed. */
   get settled(): boolean {
     return this.responses.pending === 0;
   }
@@ -132,7 +143,7 @@ export class GetCoordinator {
     };
   }
 
-  /** Primaries whose answer differs from the merge of all answers. */
+  /** Returns the primaries that need read repair: their reply differs from the merge of all. */
   stale(): NodeId[] {
     return this.responses.primariesWithout(this.merged);
   }

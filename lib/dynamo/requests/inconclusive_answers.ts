@@ -12,25 +12,27 @@ import type { ReplicaResponses } from "./replica_responses.ts";
 
 export interface InconclusiveAnswers {
   readonly nodes: readonly NodeId[];
-  /** How many of them were asked as primaries. */
+  /** How many of the inconclusive replies are from nodes that were asked as primaries. */
   readonly primaries: number;
-  /** An owner says that the key's range is lost. */
+  /** True if a reply does not count because its sender says that the key's range is lost. */
   readonly isLost: boolean;
-  /** An owner has given up its damaged record of the key. */
+  /** True if a reply does not count because its sender has given up a damaged record of the key. */
   readonly isDamaged: boolean;
 }
 
 const NONE: InconclusiveAnswers = { nodes: [], primaries: 0, isLost: false, isDamaged: false };
 
 /**
- * The replies whose caveats matter, given `merged`, the merge of all replies so far.
+ * Returns the replies that do not count towards R, given `merged`, the merge of all replies so far.
+ * Each caveat has its own rule:
  *
- * - `full`: the replica may have refused the key. Its reply counts if the read has found a value.
- * - `lost`: values may be on a missing disk. A get may return the values that it has found. A
- *   delete must find all of them, or the others would reappear with the disk. So the reply never
- *   counts for a delete.
+ * - `full`: the replica's disk is full, so it may have refused the key. The reply counts if the
+ *   read has found a value.
+ * - `lost`: values may be on a missing disk. The reply counts for a get that has found a value. The
+ *   reply never counts for a delete, which must find all values, or the others would reappear with
+ *   the disk.
  * - `damaged`: the replica has given up an unreadable record. That record cannot reappear, so the
- *   reply always counts for a delete. It counts for a get that has found any version, even a
+ *   reply always counts for a delete. The reply counts for a get that has found any version, even a
  *   tombstone.
  */
 export function inconclusiveAnswers(
@@ -45,7 +47,7 @@ export function inconclusiveAnswers(
     lost: hasNoValue || purpose === "delete",
     damaged: merged.length === 0 && purpose === "get",
   };
-  // A later release may give a reason that this one does not know.
+  // A peer of a later release may send an unknown caveat, which is treated like `full`.
   const left = caveats.filter(({ caveat }) => matters[caveat] ?? hasNoValue);
   return {
     nodes: left.map(({ node }) => node),

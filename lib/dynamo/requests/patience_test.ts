@@ -1,4 +1,4 @@
-/** How long silent replicas are waited for: each stand-in has as long as the replica before it. */
+/** Tests how long a coordinator waits for silent replicas. Each stand-in gets the same time. */
 import assert from "node:assert/strict";
 import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { ClientRequest } from "../types/client_messages.ts";
@@ -16,7 +16,7 @@ const PUT: ClientRequest = {
 };
 const CONFIG = { timeoutMs: 10_000, patienceMs: 500, antiEntropyIntervalMs: 0 };
 
-/** A coordinator that runs; its scans of an empty disk are done. */
+/** Returns a started coordinator that has finished scanning its empty disk. */
 function coordinator(): ReplicaHarness {
   const bench = new ReplicaHarness(FIRST, CONFIG);
   bench.step({ kind: "start" });
@@ -28,11 +28,11 @@ function coordinator(): ReplicaHarness {
 
 interface Asked {
   readonly node: NodeId;
-  /** Since the first replica was asked. */
+  /** When the node was asked, in ms since the first replica was asked. */
   readonly atMs: number;
 }
 
-/** Whom the coordinator asks over 4 s, while only THIRD answers and all nodes gossip. */
+/** Returns the nodes asked within 4 s, while only THIRD answers and all but SECOND gossip. */
 function asked(bench: ReplicaHarness, method: "replica.put" | "replica.get"): Asked[] {
   const found: Asked[] = [];
   const begin = bench.now;
@@ -83,7 +83,7 @@ Deno.test("patience: the coordinator's own slow commit changes nothing, and nobo
 Deno.test("patience: a silent replica is passed over in time, though the coordinator's commit is slow", () => {
   const bench = coordinator();
   bench.step({ kind: "client", id: 1, request: PUT });
-  // The others are asked later than this node itself: it has to load the record first.
+  // The coordinator must load the record first, so it asks its peers later than itself.
   bench.pass(15);
   bench.loaded(null);
   const [first] = standIns(asked(bench, "replica.put"));

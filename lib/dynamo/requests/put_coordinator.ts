@@ -1,13 +1,16 @@
 /**
- * One write, coordinated: commit it here and send *the whole merged record* to the other first N
- * nodes at the same time, and reply after W have committed it, this node among them (SOSP 2007, section
- * 4.5).
+ * Counts the acknowledgements of one write, and decides when the write has succeeded or failed
+ * (SOSP 2007, section 4.5). `Writes` does the storing and sending. A delete writes a tombstone.
  *
- * The whole record, to keep the promise of clock entries (`clock.ts`): a replica that learns of dot
- * (a, 5) must learn of whatever became of (a, 4) as well. And a dot that was sent but is lost here in a
- * crash is not issued again, because each boot has actors of its own (`Actors.mayReuse`).
+ * The coordinator commits the write and, at the same time, sends it to the other N − 1 replicas.
+ * The client is answered when W nodes have acknowledged and the coordinator's own commit has ended.
+ * The coordinator is one of the W nodes, unless its disk has failed (`failed_disk.ts`).
  *
- * Pure bookkeeping: `Writes` sends, this decides. A delete is a write of a tombstone.
+ * Replicas get *all* siblings of the key, not only the new version. A replica that learns of the
+ * dot (a, 5) must also learn what became of (a, 4), because a clock entry covers all lower dots.
+ *
+ * Sending before the commit is safe. If the coordinator crashes and forgets a dot that it has sent,
+ * it cannot issue that dot again, because each boot has its own actors (`Actors.mayReuse`).
  */
 import type { Placement } from "../ring/placement.ts";
 import type { DeleteRequest, PutRequest, WriteReply } from "../types/client_messages.ts";
@@ -22,19 +25,22 @@ import type { ResolvedOptions } from "./request_options.ts";
 export class PutCoordinator {
   readonly kind = "put";
   readonly responses: ReplicaResponses;
-  /** For the client's reply: what it has seen once this write is done. Null until the disk has answered. */
+  /**
+   * The context that the client gets if the write succeeds. Null until the coordinator's own commit
+   * has ended; with `buffered` durability, until the write is applied in memory.
+   */
   replyContext: CausalContext | null = null;
-  /** All siblings of the key after the write, for the other replicas. Empty until they may have them. */
+  /** The key's siblings after the write, as sent to the replicas. Empty until sending begins. */
   siblings: Siblings = [];
-  /** Why this node has no copy, if the write goes on without one: then W others are needed. */
+  /** The error of the coordinator's failed store, if the write goes on without it; else null. */
   ownError: DynamoError | null = null;
-  /** When the client had its answer. */
+  /** When the client was answered, with success or an error. Null until then. */
   repliedAt: Micros | null = null;
 
   constructor(
     readonly id: number,
     readonly request: PutRequest | DeleteRequest,
-    /** The context written over: the client's, or what the coordinator read for a bare delete. */
+    /** The client's context, or for a delete without one, the context that the coordinator read. */
     readonly context: CausalContext | null,
     readonly options: ResolvedOptions,
     readonly startedAt: Micros,
@@ -56,7 +62,7 @@ export class PutCoordinator {
     this.responses.fail(node, reason, now);
   }
 
-  /** W nodes have committed, PW of them primaries. */
+  /** True if the local commit has ended, and W nodes, PW of them primaries, have acknowledged. */
   get enough(): boolean {
     const { answered, answeredPrimaries } = this.responses;
     return this.replyContext !== null && answered >= this.options.w &&

@@ -1,20 +1,26 @@
-/** What a client is told when its request has not met its quorum. */
+/** Builds the errors that a client gets when its request does not meet its quorum. */
 import type { DynamoError } from "../types/errors.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import { valuesOf } from "../versions/versions.ts";
 import type { GetCoordinator } from "./get_coordinator.ts";
 import type { PutCoordinator } from "./put_coordinator.ts";
 
-/** An error message names this many recovering replicas, with this many characters for each. */
+/**
+ * An error message gives the reasons of at most `RECOVERIES_TOLD` recovering or full replicas, and
+ * cuts each reason off after `REASON_MAX` characters.
+ */
 const RECOVERIES_TOLD = 3;
 const REASON_MAX = 300;
 
-/** Too few acknowledged; the write may exist where it was sent, so it is never definite. */
+/**
+ * Returns the error for a write with too few acknowledgements. The error is never `definite`,
+ * because any replica that was sent the write may have stored it.
+ */
 export function writeFailure(put: PutCoordinator): DynamoError {
   const { answered, answeredPrimaries } = put.responses;
   const { w, pw } = put.options;
   if (put.ownError !== null && answered === 0) return put.ownError;
-  // Where primaries are lacking it is given up before W is in, though W could still be had.
+  // A write can fail because PW is out of reach while W is not. The error then names PW.
   const lacksW = answered < w && !put.lacksPrimaries;
   const [needed, got] = lacksW ? [w, answered] : [pw, answeredPrimaries];
   const arrived = lacksW
@@ -46,7 +52,7 @@ export function readFailure(get: GetCoordinator): DynamoError {
     return { code: "record-damaged", message, definite: true };
   }
   const answered = responses.answered - inconclusive.nodes.length;
-  // Where primaries are lacking it is given up before R is in, though R could still be had.
+  // A read can fail because PR is out of reach while R is not. The error then names PR.
   const lacksR = answered < r && !get.lacksPrimaries;
   const [needed, got] = lacksR ? [r, answered] : [Math.max(1, pr), get.surePrimaries];
   const message = lacksR
@@ -64,7 +70,7 @@ export function readFailure(get: GetCoordinator): DynamoError {
   };
 }
 
-/** Why recovering and full replicas did not count. */
+/** Returns sentences that say why the replies of recovering or full replicas did not count. */
 function whyUncounted({ inconclusive, responses }: GetCoordinator): string[] {
   const full = inconclusive.nodes.map((node) =>
     `${node} has no room for new keys, so it cannot say that the key is absent`
@@ -73,7 +79,7 @@ function whyUncounted({ inconclusive, responses }: GetCoordinator): string[] {
     .map((reason) => reason.length > REASON_MAX ? `${reason.slice(0, REASON_MAX)}…` : reason);
 }
 
-/** Why a quorum was not met: `Only 1 of the 2 replies needed (R=2) arrived`. */
+/** Returns a sentence such as `Only 1 of the 2 replies needed (R=2) arrived`. */
 function tooFew(
   got: number,
   needed: number,
@@ -86,7 +92,7 @@ function tooFew(
   return `Only ${got} of the ${needed} ${noun}${from} needed (${option}) arrived`;
 }
 
-/** Why a peer's answer counts as a failure, for error messages. */
+/** Returns the text for error messages that says why a peer's reply counts as a failure. */
 export function reasonOf(reply: PeerReply): string {
   return reply.status === "error" ? reply.error.message : `unexpected answer '${reply.status}'`;
 }

@@ -20,7 +20,7 @@ const placement = new Placement(ring, 0, true, ring.primaries(0)[0] as string);
 
 const HELD: Siblings = [{ value: "eA==", contentType: "", dot: ["w", 1], clock: [], stampUs: 0 }];
 
-/** `isCommitted`: at its coordinator. */
+/** Returns a write's coordinator. `isCommitted` says whether its own commit has ended. */
 function put(pw: number, isCommitted = true): PutCoordinator {
   const request = { method: "put", key: "k", value: "", contentType: "", context: null } as const;
   const made = new PutCoordinator(
@@ -55,7 +55,7 @@ function failureOf(coordinator: GetCoordinator | PutCoordinator) {
   return coordinator.kind === "get" ? readFailure(coordinator) : writeFailure(coordinator);
 }
 
-/** One primary has answered, two have failed, and two fallbacks are asked instead. */
+/** Lets one primary answer and two primaries fail, and asks two stand-ins in their place. */
 function isolate({ responses }: PutCoordinator | GetCoordinator): void {
   for (const [slot, node] of ["a", "b", "c"].entries()) {
     responses.add({ node, primary: true, slot }, 0);

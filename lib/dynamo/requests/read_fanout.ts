@@ -1,10 +1,11 @@
 /**
- * Extends the reads of the paper by `readFanout: quorum`: whom a read asks, and how long it waits
- * for them (Cassandra's dynamic snitch and speculative retry).
+ * Adds `readFanout: quorum` to the paper's reads. Such a read asks only as many replicas as it
+ * needs, the fastest first, and asks more if they fail or are late. Cassandra calls these ideas the
+ * dynamic snitch and speculative retry.
  *
- * The read has the same N places as one that asks all, and counts answers by the same rules. It only
- * holds some calls back until they are needed. To the protocol, a call that is held back looks like a
- * slow message, so no guarantee depends on the choices made here.
+ * The read chooses the same N nodes as a read that asks all, and counts replies by the same rules.
+ * It only holds some calls back, in its *reserve*. To the protocol, a call that is held back looks
+ * like a slow message, so no guarantee depends on the choices made here.
  */
 import type { Conversation } from "../conversations.ts";
 import type { Place } from "../ring/placement.ts";
@@ -14,13 +15,16 @@ import { below } from "../types/random.ts";
 import { GetCoordinator } from "./get_coordinator.ts";
 import { Reads } from "./reads.ts";
 
-/** One read in so many asks all: it finds stale replicas, and gives slow ones another chance. */
+/** One read in this many asks all N replicas, to find stale ones and measure slow ones again. */
 const READS_PER_FULL_READ = 32;
-/** A shorter wait would mostly measure the jitter of timers. */
+/** The least wait before a reply is late. A shorter wait would mostly measure timer jitter. */
 const LATE_US_MIN = 2_000;
 
 export class ReadFanout extends Reads {
-  /** Decides whether the read holds calls back. Under `all` it draws no random number. */
+  /**
+   * Decides whether a read holds some calls back, and sends its first calls. Under
+   * `readFanout: all`, no random number is drawn, so this class does not affect seeded runs.
+   */
   protected override askFirst(conversation: Conversation, get: GetCoordinator): void {
     const { config, random } = this.node;
     if (config.readFanout === "quorum" && below(random, READS_PER_FULL_READ) !== 0) {
@@ -31,9 +35,11 @@ export class ReadFanout extends Reads {
   }
 
   /**
-   * Adds the place to the reserve, which is in the order in which places are asked. This node's own
-   * copy is never held back: it costs no message, and no peer would refuse a late read of it after the
-   * range has moved.
+   * Puts a replica into the read's reserve, sorted by `compare`, or asks it if there is no reserve.
+   *
+   * This node's own copy is never held back. Reading it costs no message. And a delayed local read
+   * would be unsafe: if the range has moved meanwhile, a peer refuses a read, but the local disk
+   * does not.
    */
   protected override ask(conversation: Conversation, get: GetCoordinator, place: Place): void {
     if (get.reserve === null || place.node === this.node.self) super.ask(conversation, get, place);
@@ -51,7 +57,7 @@ export class ReadFanout extends Reads {
     super.onProgress(conversation, get);
   }
 
-  /** Asks as many of the reserve as the read needs, and sets the time at which they will be late. */
+  /** Asks as many held-back replicas as the read needs, and sets the deadline for their replies. */
   private askReserve(conversation: Conversation, get: GetCoordinator): void {
     const { reserve } = get;
     if (reserve === null) return;
@@ -66,7 +72,10 @@ export class ReadFanout extends Reads {
     this.node.deadlines.add(reserve.lateAt, { kind: "read-late", conversation: get.id });
   }
 
-  /** A deadline of {@link askReserve} has come. The read may be over, or have a later one. */
+  /**
+   * Marks the replicas that a read awaits as late, and asks more from its reserve. Does nothing if
+   * the read has ended, or if {@link askReserve} has set a later deadline since.
+   */
   onLate(id: number): void {
     const conversation = this.node.conversations.find(id, GetCoordinator);
     if (conversation === undefined) return;
@@ -80,7 +89,7 @@ export class ReadFanout extends Reads {
     this.onProgress(conversation, get);
   }
 
-  /** Nodes that are believed up come first, among them primaries, and among those the fastest. */
+  /** Orders replicas by three rules in turn: up before down, primary first, and faster first. */
   private compare(a: Place, b: Place): number {
     return Number(this.node.liveness.isUp(b.node)) - Number(this.node.liveness.isUp(a.node)) ||
       Number(b.primary) - Number(a.primary) ||
@@ -92,8 +101,9 @@ export class ReadFanout extends Reads {
   }
 
   /**
-   * How long the read waits before it asks `next`. This node's own copy has no samples, so it gets as
-   * long as a peer would need. The whole reserve is asked within the patience.
+   * Returns how long the read waits before it asks `next`. The wait is the usual reply time of the
+   * slowest awaited peer, or that of `next` if it is shorter or no peer is awaited. The wait is
+   * capped so that the whole reserve can be asked within `patienceMs`.
    */
   private lateAfterUs(get: GetCoordinator, next: Place): Micros {
     const ofNext = this.usualUs(next.node);
@@ -112,7 +122,7 @@ export class ReadFanout extends Reads {
   private noteWait(get: GetCoordinator, replica: NodeId): void {
     if (this.node.config.readFanout === "all") return;
     const { now } = this.node.out;
-    // The clock may have been set back meanwhile.
+    // The wait would be negative if the clock was set back after the call was sent.
     this.note(replica, Math.max(0, now - (get.responses.sentAt(replica) ?? now)));
   }
 
@@ -126,7 +136,7 @@ export class ReadFanout extends Reads {
     super.onReply(conversation, get, from, reply);
   }
 
-  /** A refusal is quick and useless, so it counts as a very slow answer. */
+  /** Counts a failure as a very slow reply, or a replica that refuses quickly would rank first. */
   protected override onFailed(...failure: Parameters<Reads["onFailed"]>): void {
     const [, , replica] = failure;
     const { config } = this.node;
@@ -139,7 +149,7 @@ export class ReadFanout extends Reads {
   }
 }
 
-/** Whether the answers that are in and those that are awaited would be enough. */
+/** True if the replies so far, together with those that the read awaits, would meet its quorum. */
 function isCovered(get: GetCoordinator): boolean {
   const { responses } = get;
   const awaited = get.awaited();

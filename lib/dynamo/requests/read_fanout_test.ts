@@ -1,4 +1,4 @@
-/** Whom a read asks under `readFanout: quorum`, and when. */
+/** Tests which replicas a read asks under `readFanout: quorum`, and when it asks them. */
 import assert from "node:assert/strict";
 import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { RequestOptions } from "../types/client_messages.ts";
@@ -16,7 +16,7 @@ const error = (code: ErrorCode): PeerReply => ({
   error: { code, message: code, definite: true },
 });
 
-/** The key's first primary, with the calls that it has open. */
+/** A harness for the key's first primary, which tracks that node's open calls. */
 class Reader extends ReplicaHarness {
   private readonly open = new Map<string, number>();
 
@@ -37,13 +37,13 @@ class Reader extends ReplicaHarness {
     return calls.map(({ to }) => to);
   }
 
-  /** Returns the peers that are asked because of this answer. */
+  /** Delivers a peer's reply, and returns the peers that the read asks as a result. */
   answer(from: string, reply: PeerReply): string[] {
     this.step({ kind: "reply", id: this.open.get(from) ?? 0, reply });
     return this.newlyAsked();
   }
 
-  /** A whole get, in which each peer takes its time. Returns the peers that it asked. */
+  /** Runs a get in which each peer answers after its time in `tookMs`. Returns the peers asked. */
   read(tookMs: Readonly<Record<string, number>>): string[] {
     const startedAt = this.now;
     const asked = this.get();

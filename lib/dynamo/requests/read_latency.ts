@@ -1,21 +1,21 @@
 /**
- * How long one peer has lately taken to answer reads. Mean and deviation are moving averages, as in
- * TCP's estimate of round trips (RFC 6298).
+ * Estimates how long one peer takes to answer reads. The mean and the deviation are moving
+ * averages, as in TCP's estimate of the round-trip time (RFC 6298).
  */
 import type { Micros } from "../types/ids.ts";
 
-/** The least weight of the newest sample. */
+/** The minimum weight of a new sample in the moving averages. */
 const NEWEST = 1 / 8;
 /**
- * A sample replaces an estimate of this age. A slow peer is rarely asked, so equal weights would hold
- * one slow answer against it for a long time.
+ * A new sample replaces an estimate that is at least this old. A slow peer is rarely asked, so with
+ * a fixed weight one slow answer would count against the peer for a long time.
  */
 const OUTDATED_US = 1_000_000;
-/** An answer is late when it takes this many deviations longer than the mean. */
+/** An answer is late when it takes longer than the mean plus this many deviations. */
 const DEVIATIONS = 4;
 
 export class ReadLatency {
-  /** 0 before the first sample, so that a peer that was never asked is tried first. */
+  /** The mean latency. 0 before the first sample, so that an unmeasured peer is asked first. */
   meanUs: Micros = 0;
   private deviationUs: Micros = 0;
   private sampledAt: Micros | null = null;

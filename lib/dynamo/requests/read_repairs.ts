@@ -1,9 +1,10 @@
 /**
- * Read repair (SOSP 2007, section 5): a read has seen that a replica lacks something, and sends it the
- * record.
+ * Read repair (SOSP 2007, section 5): when a read finds a stale replica, the coordinator sends that
+ * replica the merged record.
  *
- * All reads of a popular key see it, for as long as the replica takes to store the record: the slower it
- * is, the more of them. So it is sent the record once, and again only after it has answered.
+ * Until the replica has stored the record, every read of a popular key finds it stale again. A
+ * repair for each read would load a slow replica even more. So at most one repair is under way for
+ * each replica and key.
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -11,19 +12,19 @@ import { withEra } from "../repair/era.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { GetCoordinator } from "./get_coordinator.ts";
 
-/** One record on its way to a stale replica. */
+/** The conversation that sends one record to one stale replica. */
 export class ReadRepair {
   readonly kind = "read-repair";
   constructor(readonly id: number, readonly key: string, readonly to: NodeId) {}
 }
 
 export class ReadRepairs {
-  /** Each record that is being sent, as node and key. */
+  /** The repairs that are under way, each as the string `node/key`. */
   private readonly underWay = new Set<string>();
 
   constructor(private readonly node: NodeContext) {}
 
-  /** Sends what the read has merged to a replica that lacks some of it, while the read is open. */
+  /** Sends a read's merged siblings to a stale replica. The read's conversation must be open. */
   repair({ id, key, merged: siblings }: GetCoordinator, to: NodeId): void {
     const { node } = this;
     const { era } = node.conversations.get(id) as Conversation;
@@ -45,8 +46,9 @@ export class ReadRepairs {
   }
 
   /**
-   * This node may have given the range up since the read began. And a record that is being changed may
-   * be complete after that.
+   * True if a read may repair this node's own copy. The node must still own the key, since the
+   * range may have moved during the read. And no change of the record may be under way, since that
+   * change may bring the missing versions anyway.
    */
   private mayRepairOwn(key: string): boolean {
     return this.node.ownership.isPrimaryOf(key) && !this.node.records.isBusyWith(key);
@@ -60,7 +62,9 @@ export class ReadRepairs {
     return true;
   }
 
-  /** Stored, refused, or without an answer in time: the next read that finds it stale tries again. */
+  /**
+   * Ends a repair, whatever its outcome. The next read that finds the replica stale tries again.
+   */
   end({ id, key, to }: ReadRepair): void {
     this.node.conversations.end(id);
     this.underWay.delete(`${to}/${key}`);

@@ -1,4 +1,4 @@
-/** Reads repair stale replicas: each with one message at a time, however many reads notice it. */
+/** Tests that a stale replica gets one repair at a time, however many reads find it stale. */
 import assert from "node:assert/strict";
 import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { Siblings } from "../versions/versions.ts";
@@ -9,7 +9,9 @@ const SIBLINGS: Siblings = [
   { value: "eA==", contentType: "t", dot: ["a", 1], clock: [], stampUs: 0 },
 ];
 
-/** That many reads at once, in which one owner answers that it holds nothing, and the others the record. */
+/**
+ * Runs `reads` concurrent gets. The owner `stale` has no version, and the other owners have one.
+ */
 function read(bench: ReplicaHarness, reads: number, stale: string): void {
   const heldBy = (node: string) => node === stale ? [] : SIBLINGS;
   for (let id = 0; id < reads; id++) {
@@ -24,7 +26,7 @@ function read(bench: ReplicaHarness, reads: number, stale: string): void {
   }
 }
 
-/** Who was sent the record since the last look, with the call's id. */
+/** Returns the target and the call id of each repair that was sent since the last call. */
 function repairs(bench: ReplicaHarness): { readonly id: number; readonly to: string }[] {
   return bench.take("call").filter(({ request }) => request.method === "replica.put")
     .map(({ id, to }) => ({ id, to }));

@@ -1,7 +1,7 @@
 /**
- * How a replica carries out reads: it asks, lets `GetCoordinator` decide, answers, and repairs the
- * replicas that were stale (SOSP 2007, sections 4.5 and 5). A delete without a context starts with a
- * read too.
+ * Carries out the reads that this node coordinates (SOSP 2007, sections 4.5 and 5). This class asks
+ * the replicas, answers the client when `GetCoordinator` has decided, and repairs stale replicas. A
+ * delete without a context also starts with a read.
  */
 import type { Conversation, Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -26,7 +26,7 @@ export class Reads {
     this.repairs = new ReadRepairs(node);
   }
 
-  /** Reads for a client; `delete` goes on to write a tombstone over what was read. */
+  /** Starts a read. With the purpose `delete`, a tombstone then replaces the versions found. */
   coordinate(
     request: ClientRequest,
     purpose: ReadPurpose,
@@ -76,7 +76,10 @@ export class Reads {
     }
   }
 
-  /** A node cannot answer or was silent for too long: another stands in. */
+  /**
+   * Asks another node in place of `from`, which has failed, is late, or has a full disk. Returns
+   * false if there is no such node, or if the read is already decided.
+   */
   private replace(
     conversation: Conversation,
     get: GetCoordinator,
@@ -90,6 +93,7 @@ export class Reads {
     return place !== undefined;
   }
 
+  /** Looks for stand-ins for late replicas, and returns the replicas that have just become late. */
   onPatienceOver(conversation: Conversation, get: GetCoordinator): NodeId[] {
     const { node } = this;
     const silent = get.responses.passOver(node.calls.patienceUs(get.options), node.out.now);
@@ -101,14 +105,15 @@ export class Reads {
       );
     }
     this.onProgress(conversation, get);
-    // The client may succeed on the other side of a partition, so it hears of the failure early.
+    // Fail before the timeout, so that the client can try a node on the other side of a partition.
     if (get.repliedAt === null && this.waitsInVain(get)) this.fail(conversation, get);
     return silent;
   }
 
   /**
-   * All that could still answer are believed down, and were when they were asked. A newer suspicion is
-   * no reason to give up: under load, other requests cause it within the very silence that this one waits out.
+   * True if every replica that still owes a reply is believed down, and already was when the read
+   * asked it. A newer suspicion is no reason to give up: under load, other requests can make a
+   * replica suspect during the same short silence that this read is waiting out.
    */
   private waitsInVain({ responses, suspects }: GetCoordinator): boolean {
     return responses.silent().every((replica) =>
@@ -168,7 +173,10 @@ export class Reads {
     return !node.out.guard("own-disk-untrusted", !isTrusted);
   }
 
-  /** This node's own record has been read. */
+  /**
+   * Counts this node's own record as a reply, if the disk is trusted. If the disk became trusted
+   * only during the load, the record may be from before the disk's refill, and is loaded again.
+   */
   onOwnRead(
     conversation: Conversation,
     get: GetCoordinator,
@@ -216,7 +224,7 @@ export class Reads {
     this.node.requests.finish(conversation, { status: "error", error });
   }
 
-  /** All replicas have answered or time is up: the stale ones are repaired. */
+  /** Ends a read once no reply is pending or its time is up, and repairs the stale replicas. */
   private conclude(get: GetCoordinator): void {
     if (this.node.config.readRepair) {
       for (const node of get.stale()) this.repairs.repair(get, node);

@@ -1,4 +1,4 @@
-/** How a coordinator reads: whose answers count, who is asked instead, and how damage is mended. */
+/** Tests which replies a read counts, when it asks stand-ins, and how damage is repaired. */
 import assert from "node:assert/strict";
 import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { ErrorCode } from "../types/errors.ts";
@@ -18,7 +18,7 @@ const error = (code: ErrorCode): PeerReply => ({
 });
 const record = (siblings: Siblings): PeerReply => ({ status: "record", siblings });
 
-/** Answers the calls that are open, each as its node does. */
+/** Answers each open `replica.get` with `answerOf(node)`, and returns the nodes that were asked. */
 function answer(bench: ReplicaHarness, answerOf: (node: string) => PeerReply): string[] {
   return bench.calls("replica.get").map(({ id, to }) => {
     bench.step({ kind: "reply", id, reply: answerOf(to) });
@@ -82,7 +82,7 @@ Deno.test("reads: where a node that lacks data was needed, the error says what i
   assert.equal(messageAfter(() => error("recovering")), `${missed}. it says recovering`);
 });
 
-/** An owner that has found its record damaged. Its disk finds the same whenever it is asked. */
+/** Returns an owner whose record is damaged, with functions that drive the record's repair. */
 function damaged(answerOf: (node: string) => PeerReply, n = 3, found: readonly string[] = []) {
   const config = { n, r: 1, w: 1, gossipIntervalMs: 0, antiEntropyIntervalMs: 60_000 };
   const [owner = ""] = new ReplicaHarness("n1", config).replica.ring.primariesOfKey(KEY);
@@ -95,13 +95,13 @@ function damaged(answerOf: (node: string) => PeerReply, n = 3, found: readonly s
     bench.asked(SECOND, { method: "replica.get", key: KEY });
     bench.step({ ...DAMAGE, id: bench.one("load").id });
   };
-  /** Whom it asks for the record, and what it stores then. */
+  /** Answers the owner's calls for the record. Returns the nodes asked and the siblings stored. */
   const mend = () => {
     const asked = answer(bench, answerOf);
     for (const { id } of bench.take("load")) bench.step({ ...DAMAGE, id });
     return { asked, stored: bench.take("store").map((store) => store.record.siblings) };
   };
-  /** Lets time pass until the record is looked at again. */
+  /** Lets time pass until the scrub retries the repair of the damaged record. */
   const scrub = () => {
     for (let ms = 0; ms < 11_000; ms += 500) bench.pass(500);
   };

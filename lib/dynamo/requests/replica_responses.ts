@@ -1,6 +1,6 @@
 /**
- * The replicas that were asked for one request, and how far each has come. Both coordinators count
- * with it, and a client sees it as the timing of its request.
+ * Tracks the replicas that one request has asked, and the outcome at each. `GetCoordinator` and
+ * `PutCoordinator` count their quorums with this class, and clients see its data as a trace.
  */
 import type { Place } from "../ring/placement.ts";
 import type { ReplicaTrace } from "../types/client_messages.ts";
@@ -13,48 +13,48 @@ import { sameSiblings, type Siblings, type Version } from "../versions/versions.
 interface ReplicaResponse {
   readonly node: NodeId;
   readonly primary: boolean;
-  /** The slot that it owns; null for a stand-in, whose copy is one of its own. */
+  /** The replica's slot in the key's range. Null for a stand-in that owns no slot. */
   readonly slot: number | null;
   readonly sentAt: Micros;
   outcome: ReplicaTrace["outcome"];
   answeredAt: Micros | null;
   reason: string | null;
   siblings: Siblings | null;
-  /** Silent for too long: no longer waited for, though a late answer still counts. */
+  /**
+   * True once the replica has been silent for `Calls.patienceUs`. The request then looks for a
+   * stand-in, but a late answer from the replica still counts.
+   */
   passedOver: boolean;
-  /** Passed over, and no stand-in is sought for it any more. */
+  /** True once this late replica has a stand-in, or none exists. Set by `Hedges.replaceLate`. */
   isReplaced: boolean;
 }
 
 export class ReplicaResponses {
   private readonly startedAt: Micros;
   private readonly list: ReplicaResponse[] = [];
-  /** Nodes that answered, the first to answer first. */
+  /** The nodes that have answered, in the order of their answers. */
   readonly answerers: NodeId[] = [];
-  /** What replicas said that failed because their data may be incomplete, for error messages. */
+  /** The error messages of the replicas that failed because their data may be incomplete. */
   readonly recoveries: string[] = [];
   /**
-   * Distinct copies among the answers: an owner and its successor have one slot, and count once
-   * through any number of changes of owners.
+   * The number of distinct copies among the answers. Each slot counts once: if an owner and its
+   * successor both answer, they stand for one copy. So `answered` can be below `answerers.length`.
    */
   answered = 0;
   /** How many of the answers in `answered` came from primaries. */
   answeredPrimaries = 0;
-  /**
-   * The answers that cannot show that the key is absent, each with its reason. Null while there is
-   * none.
-   */
+  /** The answers that cannot show that the key is absent, each with its reason. Null if none. */
   caveats: { readonly node: NodeId; readonly primary: boolean; readonly caveat: Caveat }[] | null =
     null;
   private failed = 0;
-  /** Answers of stand-ins that hold nothing: they say little about the primaries. */
+  /** The number of stand-ins that answered a read without any version of the key. */
   emptyStandIns = 0;
   pending = 0;
   pendingPrimaries = 0;
-  /** Pending primaries that were passed over. */
+  /** The number of primaries that still owe an answer, but are too late to be waited for. */
   passedOverPrimaries = 0;
 
-  /** `needed`: a node without which there is no success, however many others answer. */
+  /** `needed` is a node that no stand-in can replace, however late it is: a write's coordinator. */
   constructor(
     startedAt: Micros,
     private readonly out: Guarding,
@@ -63,7 +63,7 @@ export class ReplicaResponses {
     this.startedAt = startedAt;
   }
 
-  /** Another node is asked. */
+  /** Records that a replica was asked. A request may ask each node only once. */
   add({ node, primary, slot }: Pick<Place, "node" | "primary" | "slot">, sentAt: Micros): void {
     const isNew = this.list.every((asked) => asked.node !== node);
     assert(isNew, "a replica is asked once for each request", node);
@@ -83,7 +83,7 @@ export class ReplicaResponses {
     if (primary) this.pendingPrimaries++;
   }
 
-  /** Records an answer; that of a node which is not waited for is ignored. */
+  /** Records a replica's answer. Ignores a node that was not asked, or has answered or failed. */
   answer(node: NodeId, siblings: Siblings | null, now: Micros, caveat?: Caveat): void {
     const response = this.pendingAt(node);
     if (response === undefined) return;
@@ -98,14 +98,17 @@ export class ReplicaResponses {
     this.answered++;
     if (response.primary) this.answeredPrimaries++;
     else if (siblings?.length === 0) this.emptyStandIns++;
-    // A stand-in's disk is not expected to have the key, so being full takes nothing from its answer.
-    // But only an owner says "lost", also if a coordinator with an old ring has asked it as a stand-in.
+    // Ignore the caveats of stand-ins, which are not expected to have the key anyway. The exception
+    // is `lost`: only an owner says that, even if an outdated ring made it a stand-in in this read.
     if (caveat === "lost" || (caveat !== undefined && response.slot !== null)) {
       (this.caveats ??= []).push({ node, primary: response.primary, caveat });
     }
   }
 
-  /** Stops waiting for nodes that were asked so long ago (µs) and are silent; returns those. */
+  /**
+   * Marks the replicas that have been silent for at least `patienceUs` as passed over, so that the
+   * request looks for stand-ins. Skips a write's coordinator. Returns the newly marked replicas.
+   */
   passOver(patienceUs: Micros, now: Micros): NodeId[] {
     const silent = this.replaceable().filter(({ sentAt }) => now - sentAt >= patienceUs);
     for (const response of silent) {
@@ -115,12 +118,16 @@ export class ReplicaResponses {
     return silent.map((p) => p.node);
   }
 
-  /** Returns the replicas that were passed over, are still silent, and have no stand-in yet. */
+  /**
+   * Returns the late replicas that still owe an answer and for which a stand-in is still sought.
+   */
   unreplaced(): Pick<ReplicaResponse, "node" | "sentAt" | "isReplaced">[] {
     return this.list.filter((p) => p.outcome === "pending" && p.passedOver && !p.isReplaced);
   }
 
-  /** When the next of those that are waited for will have been silent for so long; null for none. */
+  /**
+   * Returns when `passOver` will next find a replica late, or null if no replica can become late.
+   */
   nextPassOverAt(patienceUs: Micros): Micros | null {
     const sent = this.replaceable().map(({ sentAt }) => sentAt);
     return sent.length === 0 ? null : Math.min(...sent) + patienceUs;
@@ -133,17 +140,16 @@ export class ReplicaResponses {
     );
   }
 
-  /** When a node that may still answer was asked. */
+  /** Returns when the node was asked, or undefined if it does not owe an answer. */
   sentAt(node: NodeId): Micros | undefined {
     return this.pendingAt(node)?.sentAt;
   }
 
-  /** Whether the node was asked as a primary. */
   isPrimary(node: NodeId): boolean {
     return this.list.some((asked) => asked.node === node && asked.primary);
   }
 
-  /** Whether it may still answer. */
+  /** True if the node was asked, and has neither answered nor failed. */
   isPending(node: NodeId): boolean {
     return this.pendingAt(node) !== undefined;
   }
@@ -158,17 +164,17 @@ export class ReplicaResponses {
     if (isRecovering) this.recoveries.push(reason);
   }
 
-  /** Nodes that have neither answered nor failed. */
+  /** Returns the nodes that were asked, and have neither answered nor failed. */
   silent(): NodeId[] {
     return this.list.filter((p) => p.outcome === "pending").map((p) => p.node);
   }
 
-  /** Nodes that failed or are silent. */
+  /** Returns the nodes that were asked, and have failed or have not answered yet. */
   missing(): NodeId[] {
     return this.list.filter((p) => p.outcome !== "answered").map((p) => p.node);
   }
 
-  /** Primaries whose answer differs from these siblings. */
+  /** Returns the primaries that answered a read with other siblings than `siblings`. */
   primariesWithout(siblings: Siblings): NodeId[] {
     const differing: NodeId[] = [];
     for (const { node, primary, siblings: held } of this.list) {
@@ -188,7 +194,7 @@ export class ReplicaResponses {
     });
   }
 
-  /** Whether the owner of the slot, or its successor, has answered. */
+  /** True if any node that holds or held the slot has answered. */
   private hasAnswered(slot: number): boolean {
     return this.list.some((p) => p.slot === slot && p.outcome === "answered");
   }
@@ -203,7 +209,7 @@ export class ReplicaResponses {
     }
   }
 
-  /** Every node that was asked counts once: as waited for, as an answer, or as a failure. */
+  /** Asserts that each node that was asked counts exactly once: as pending, answered or failed. */
   private requireSum(): void {
     const { answerers: { length: answered }, failed, pending, list: { length: asked } } = this;
     assert(pending >= 0, "replicas waited for are never negative", pending);

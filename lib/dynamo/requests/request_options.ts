@@ -1,7 +1,7 @@
 /**
- * The options of a request, with the cluster's defaults filled in and every bound checked. The core
- * checks them, so that a request is refused in the same way over REST, in a simulation and when
- * forwarded.
+ * Fills in a request's options from the cluster's defaults, and checks the request's limits. The
+ * checks are in the core, so that a request is refused in the same way over REST, in a simulation,
+ * and when it is forwarded.
  */
 import type { ClientRequest, RequestOptions } from "../types/client_messages.ts";
 import {
@@ -28,7 +28,7 @@ export function resolveOptions(given: RequestOptions, config: ClusterConfig): Re
   };
 }
 
-/** Why a node takes no further request on, for the person who sent it; null when it does. */
+/** Returns the text of the refusal if the node has no room for another request, or else null. */
 export function whyFull(
   { requestsMax, requestBytesMax }: ClusterConfig,
   inFlight: number,
@@ -41,7 +41,7 @@ export function whyFull(
   return `This node has ${bound}: try again or ask another`;
 }
 
-/** Why the request is not valid, for the person who sent it; null when it is. */
+/** Returns a message that says why the request is invalid, or null if it is valid. */
 export function validateRequest(
   request: ClientRequest | ListRequest,
   config: ClusterConfig,
@@ -86,14 +86,14 @@ export function validateValue(base64: string): string | null {
   return `value must have at most ${VALUE_BYTES_MAX} bytes: current length is ${bytes}`;
 }
 
-/** Bytes of the string in UTF-8. */
+/** Returns the length of the string in bytes of UTF-8. */
 export function utf8Length(text: string): number {
   let bytes = text.length;
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
     if (unit < 0x80) continue;
     bytes++;
-    // A surrogate pair is two units and four bytes; every other unit above 0x7ff is three.
+    // UTF-8 needs 3 bytes for a code unit from 0x800 up, but 2 for each half of a surrogate pair.
     if (unit >= 0x800 && (unit < 0xd800 || unit > 0xdfff)) bytes++;
   }
   return bytes;

@@ -1,4 +1,4 @@
-/** A quorum counts distinct copies: an owner and its successor, which copied it, are one. */
+/** Tests that a quorum counts an owner and its successor as one copy. */
 import assert from "node:assert/strict";
 import { Outbox } from "../outbox.ts";
 import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
@@ -12,7 +12,7 @@ const { ring } = new ReplicaHarness("n1").replica;
 const [FIRST = "", SECOND = "", THIRD = ""] = ring.primariesOfKey(KEY);
 const [X = "", Y = ""] = IDS.filter((id) => !ring.primariesOfKey(KEY).includes(id));
 
-/** FIRST gave way to X and then SECOND to Y, while a put of FIRST was on its way to SECOND. */
+/** Returns SECOND's refusal of a request, after X has replaced FIRST and Y has replaced SECOND. */
 function refusal(slots?: readonly number[], owners = [X, Y, THIRD]): DynamoError {
   const { start, end } = ring.range(ring.rangeAt(positionOf(KEY)));
   const register: RangeRegister = { start, end, owners, epoch: 3 };
@@ -27,7 +27,7 @@ function refusal(slots?: readonly number[], owners = [X, Y, THIRD]): DynamoError
 
 const PUT = { method: "put", key: KEY, value: "eA==", contentType: "t", context: null } as const;
 
-/** Whom FIRST asks in SECOND's place. */
+/** Lets SECOND refuse FIRST's call with `error`, and returns the nodes that FIRST asks instead. */
 function askedInstead(error: DynamoError, request: ClientRequest = PUT): string[] {
   const bench = new ReplicaHarness(FIRST);
   bench.step({ kind: "client", id: 1, request: { ...request, sloppy: false } });
@@ -41,7 +41,7 @@ function askedInstead(error: DynamoError, request: ClientRequest = PUT): string[
 }
 
 Deno.test("slots: when two owners changed, each is replaced by its own successor", () => {
-  // X holds what FIRST, the coordinator, has acknowledged: it would be counted twice.
+  // X must not be asked: it has inherited the coordinator's copy, which would then count twice.
   assert.deepEqual(askedInstead(refusal()), [Y]);
   assert.deepEqual(askedInstead(refusal(), { method: "get", key: KEY }), [Y]);
 });

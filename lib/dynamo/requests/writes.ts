@@ -1,7 +1,8 @@
 /**
- * How a replica carries out writes: it commits and sends, lets `PutCoordinator` decide, and answers
- * (SOSP 2007, section 4.5). In place of a replica that fails or is silent it asks a stand-in, which
- * keeps the record with a hint (section 4.6).
+ * Carries out the writes that this node coordinates (SOSP 2007, section 4.5). This class stores a
+ * write, sends it to the other replicas, and answers the client when `PutCoordinator` has decided.
+ * If a replica fails or is silent, a sloppy write goes to a stand-in, which keeps the record with a
+ * hint (section 4.6).
  */
 import type { Conversation, Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -17,10 +18,10 @@ import { PutCoordinator } from "./put_coordinator.ts";
 import { reasonOf, writeFailure } from "./quorum_failures.ts";
 import type { ResolvedOptions } from "./request_options.ts";
 
-/** A tombstone has no bytes; on the wire a version always has a content type. */
+/** A tombstone has no value, but the wire format requires a content type for every version. */
 const TOMBSTONE_CONTENT_TYPE = "application/octet-stream";
 
-/** Forwards a write that this node must not make, or refuses it to the node that forwarded it. */
+/** Hands on a write that this node cannot coordinate. `ForwardDriver` implements this. */
 interface WriteForwarder {
   start(request: PutRequest | DeleteRequest, origin: Origin, startedAt: Micros): void;
   refuseForGood(requestId: string, error: DynamoError): void;
@@ -32,8 +33,8 @@ export class Writes {
   constructor(private readonly node: NodeContext) {}
 
   /**
-   * Starts a write. `startedAt` (µs) is when the client's request came: a delete may have read
-   * first.
+   * Starts a write. The timeout runs from `startedAt`, when the client's request arrived. That time
+   * may be in the past, because a delete without a context reads first.
    */
   start(
     request: PutRequest | DeleteRequest,
@@ -88,15 +89,18 @@ export class Writes {
   }
 
   /**
-   * Under a strict quorum only an owner may commit. This node may have fenced the range since the
-   * request came, as a delete without a context reads first; what is fenced must not be
-   * acknowledged.
+   * True if this node may commit the write: under a strict quorum, only an owner may. The check is
+   * repeated here because this node may have fenced the range while a delete without a context was
+   * reading.
    */
   private mayCommit(isPrimary: boolean, { sloppy }: ResolvedOptions): boolean {
     return isPrimary || sloppy;
   }
 
-  /** Another node has to make the write. A node that has forwarded it is told `why`. */
+  /**
+   * Hands a write to another coordinator. If a peer forwarded the write, refuses it with `why`, so
+   * that the peer tries the next owner. Otherwise forwards the write.
+   */
   passOn(
     request: PutRequest | DeleteRequest,
     startedAt: Micros,
@@ -107,13 +111,13 @@ export class Writes {
     else this.forwardDriver?.start(request, origin, startedAt);
   }
 
-  /** The write is on its way to this node's disk, and goes to the other replicas at the same time. */
+  /** Sends a write to the other replicas while this node's disk is still storing it. */
   onStoring(id: number, siblings: Siblings): void {
     const conversation = this.node.conversations.find(id, PutCoordinator);
     if (conversation !== undefined) this.spread(conversation, conversation.coordinator, siblings);
   }
 
-  /** The coordinator's own commit is done. */
+  /** Counts the coordinator's own commit, and sends the record to the replicas if not yet sent. */
   onChanged({ siblings, context }: StorageCompletion & { kind: "changed" }, id: number): void {
     const conversation = this.node.conversations.find(id, PutCoordinator);
     if (conversation === undefined) return;
@@ -124,11 +128,11 @@ export class Writes {
     this.onProgress(conversation, put);
   }
 
-  /** Sends the record to the other first N healthy nodes. */
+  /** Sends the record to the first N healthy nodes of the preference list, except this node. */
   private spread(conversation: Conversation, put: PutCoordinator, siblings: Siblings): void {
     put.siblings = siblings;
-    // Under `buffered` the first of them commits before it acknowledges; the others may commit
-    // later (SOSP 2007, section 6.1).
+    // With `buffered` durability, the first peer must commit before it acknowledges. The other
+    // peers may acknowledge from memory (SOSP 2007, section 6.1).
     let mayBuffer = false;
     for (const place of put.placement.first(this.node.liveness.health)) {
       if (place.node === this.node.self) continue;
@@ -155,7 +159,7 @@ export class Writes {
     this.node.calls.sendRecord(conversation, place.node, request, put.options.timeoutMs);
   }
 
-  /** A node cannot take the write or was silent for too long: another stands in. */
+  /** Sends the write to a replacement for a failed or late node. Returns false if there is none. */
   private replace(
     conversation: Conversation,
     put: PutCoordinator,
@@ -168,6 +172,7 @@ export class Writes {
     return place !== undefined;
   }
 
+  /** Looks for stand-ins for late replicas, and returns the replicas that have just become late. */
   onPatienceOver(conversation: Conversation, put: PutCoordinator): NodeId[] {
     const { node } = this;
     const silent = put.responses.passOver(node.calls.patienceUs(put.options), node.out.now);
@@ -194,7 +199,7 @@ export class Writes {
     this.onProgress(conversation, put);
   }
 
-  /** The coordinator could not commit, or was not allowed to. Others may have the write if it tried. */
+  /** Fails a write whose local commit was refused or has failed. A failed commit may be on disk. */
   onChangeFailed(id: number, error: DynamoError): void {
     const conversation = this.node.conversations.find(id, PutCoordinator);
     if (conversation === undefined) return;
@@ -226,7 +231,7 @@ export class Writes {
     this.node.requests.finish(conversation, { status: "error", error });
   }
 
-  /** This node does not write it. What was acknowledged from memory stays so. */
+  /** Ends a write with `error`. A client that already has its answer gets no second one. */
   private refuse(conversation: Conversation, put: PutCoordinator, error: DynamoError): void {
     if (put.repliedAt === null) this.fail(conversation, put, error);
     this.conclude(put, error.code);

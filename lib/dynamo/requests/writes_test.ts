@@ -1,4 +1,4 @@
-/** How a coordinator carries a write out: what it stores, what it sends, and what it answers. */
+/** Tests what the coordinator of a write stores, sends and answers. */
 import assert from "node:assert/strict";
 import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { ClusterConfig } from "../types/config.ts";
@@ -20,7 +20,7 @@ const error = (message: string): PeerReply => ({
   error: { code: "storage-failed", message, definite: true },
 });
 
-/** A strict write that its coordinator has committed, with the calls to the two other owners. */
+/** Starts a strict write and commits it at the coordinator. The other two owners owe answers. */
 function spreading(w: number, config: Partial<ClusterConfig> = {}) {
   const bench = new ReplicaHarness(FIRST, { gossipIntervalMs: 0, sloppy: false, ...config });
   bench.step({ kind: "client", id: 1, request: { ...PUT, w } });
@@ -32,7 +32,7 @@ function spreading(w: number, config: Partial<ClusterConfig> = {}) {
   return { bench, second, third, answer };
 }
 
-/** How the request ended, as it was reported. */
+/** Returns the outcome that the node reported for the request. */
 function outcome(bench: ReplicaHarness): string | undefined {
   return bench.take("emit").map(({ observation }) => observation)
     .flatMap((each) => each.type === "request" ? [each.outcome] : []).at(-1);
