@@ -1,4 +1,4 @@
-/** What a node answers a peer that has started and asks what is remembered of it. */
+/** Tests how a node answers the boot check of a peer that has just started. */
 import assert from "node:assert/strict";
 import { IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 

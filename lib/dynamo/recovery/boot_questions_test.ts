@@ -1,4 +1,4 @@
-/** Whom a node asks about its disk after a start, for how long, and what follows from the answers. */
+/** Tests which peers get a node's boot checks, for how long, and what follows from the answers. */
 import assert from "node:assert/strict";
 import {
   changeBy,
@@ -25,12 +25,12 @@ const QUIET = {
 const PEERS = IDS.slice(1);
 const { initialConfig, ring } = new ReplicaHarness("n1").replica;
 const RESTARTED = { bootNumber: 7, writes: 40, previous: { incarnation: 3, bootNumber: 6 } };
-/** What a peer remembers of the last life of this disk, and of a life that the disk knows nothing of. */
+/** Lives that a peer remembers: `LAST` matches the disk, and `LATER` has changes that it lacks. */
 const LAST: Life = { dataId: "d1", incarnation: 3, bootNumber: 6, writes: 38 };
 const LATER: Life = { ...LAST, writes: 99 };
 const REPLACED = { dataId: "d2", incarnation: 1, bootNumber: 9 };
 
-/** n1, just started. */
+/** A harness for node n1, which has just started. */
 class Started extends ReplicaHarness {
   private readonly open = new Map<NodeId, number>();
 
@@ -39,13 +39,13 @@ class Started extends ReplicaHarness {
     this.step({ kind: "start" });
   }
 
-  /** The disk has no copies that the node kept as a stand-in. */
+  /** Answers the node's scan for orphaned replicas with an empty page. */
   findNoOrphans(): void {
     this.pass(50);
     this.step({ kind: "scanned", id: this.one("scan").id, records: [], next: null });
   }
 
-  /** The peers that it has asked since the last look. */
+  /** Returns the peers to which the node has sent boot checks since the last call, sorted. */
   questions(): NodeId[] {
     const calls = this.calls("boot.check");
     for (const { id, to } of calls) this.open.set(to, id);
@@ -69,7 +69,7 @@ class Started extends ReplicaHarness {
     }
   }
 
-  /** Gossip brings what a peer remembers of this node. */
+  /** Delivers gossip in which n2 remembers `life` of this node. */
   hear(life: Life): void {
     const state = lineOf({ id: "n1", ...life, heartbeat: 9, intervalMs: 1_000 });
     this.asked("n2", { method: "gossip.states", states: [state] });
@@ -80,12 +80,12 @@ class Started extends ReplicaHarness {
     this.asked("n2", { method: "membership", state: { ...nothing, ...state } });
   }
 
-  /** Carries out what the disk is to keep of this node itself. */
+  /** Completes the pending saves of the disk's incarnation and condition. */
   keep(): void {
     for (const { id } of this.take("save-disk-state")) this.step({ kind: "stored", id });
   }
 
-  /** The disk and the peers answer as long as something is asked of them. Nobody has any record. */
+  /** Answers all scans with no records, and all `range.keys` calls with `keys`, until they stop. */
   copy(keys: PeerReply = { status: "keys", keys: [], next: null }): void {
     for (let rounds = 0; rounds < 1_000; rounds++) {
       const scans = this.take("scan");
@@ -97,7 +97,7 @@ class Started extends ReplicaHarness {
     assert.fail("the copying never ends");
   }
 
-  /** Its peers answer, and have heard of everything. */
+  /** Runs five rounds in which the peers answer with `remembered`, and all saves and copies end. */
   settle(remembered: Life, keys?: PeerReply): void {
     for (let rounds = 0; rounds < 5; rounds++) {
       for (const peer of this.questions()) this.answer(peer, remembered);
@@ -236,7 +236,7 @@ Deno.test("boot checks: what is remembered of another directory says nothing abo
   restarted.answer("n2", { ...LAST, dataId: "d0", incarnation: 2 });
   assert.equal(restarted.replica.recovery.cause, null);
 
-  // It has joined with this directory, and was a member with another one before.
+  // In the next case, n1 has joined with this directory, and was once a member with another one.
   const membership = new Membership(initialConfig, "n1");
   const members = membership.entries().filter(({ member }) => member.id === "n1")
     .map((entry) => ({ ...entry, version: 2 }));
@@ -297,7 +297,7 @@ Deno.test("boot checks: without gossip, peers are told of each change of the mem
   node.pass(250);
   assert.deepEqual(node.questions(), PEERS, "they have answered to what was told before");
   for (const peer of PEERS) node.answer(peer, null);
-  // What it saves of a peer's life is no change.
+  // Saving a peer's life does not change the membership, so the node sends no new boot checks.
   const life = { ...LAST, incarnation: 20, bootNumber: 20 };
   node.asked("n3", { method: "boot.check", life, status: "settled", membership: "" });
   node.saved();

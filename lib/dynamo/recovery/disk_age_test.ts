@@ -1,4 +1,6 @@
-/** What a node does whose disk lags in eras, and which disks may lag. */
+/**
+ * Tests what a node does when its disk is behind the cluster's era, and which disks may be behind.
+ */
 import assert from "node:assert/strict";
 import {
   changeBy,
@@ -20,7 +22,7 @@ const PULL = { method: "replica.get", key: KEY, purpose: "repair" } as const;
 const LIFE = { dataId: "d1", incarnation: 1, bootNumber: 2, writes: 3 };
 const OWN_ERA = 5;
 
-/** n1, started again on a disk of era 5. */
+/** A harness for node n1, which has restarted on a disk of era 5. */
 class Restarted extends ReplicaHarness {
   constructor(boot: Partial<Boot> = {}, tuned: Partial<ClusterConfig> = {}) {
     super("n1", { gossipIntervalMs: 600_000, reapIntervalMs: 600_000, ...tuned }, {
@@ -31,7 +33,9 @@ class Restarted extends ReplicaHarness {
     this.step({ kind: "start" });
   }
 
-  /** These peers answer all open questions; the others cannot be reached. */
+  /**
+   * Answers the pending boot checks to `peers` with `state`, and fails those to all other nodes.
+   */
   answer(peers: readonly NodeId[], state: MembershipState, lifeStatus: LifeStatus = "settled") {
     const answer = { status: "boot", remembered: null, life: LIFE, lifeStatus } as const;
     for (const { id, to } of this.calls("boot.check")) {
@@ -41,7 +45,9 @@ class Restarted extends ReplicaHarness {
     }
   }
 
-  /** The peers show the state at the start, and again when they are asked because of it. */
+  /**
+   * Lets `peers` answer with `state` twice: in the roll call, and in the inquiry that may follow.
+   */
   meet(peers: readonly NodeId[], state: MembershipState, hasRecords = true): void {
     this.answer(peers, state);
     const records = hasRecords ? [{ key: KEY, siblings: [] }] : [];
@@ -49,7 +55,9 @@ class Restarted extends ReplicaHarness {
     this.answer(peers, state);
   }
 
-  /** The error code of the immediate answer; null if there is none. */
+  /**
+   * Delivers a peer's request, and returns the error code of the immediate answer, or else null.
+   */
   refusalOf(from: NodeId, request: PeerRequest): string | null {
     this.take("respond");
     this.step({ kind: "peer", id: ++this.lastRequest, from, request });
@@ -57,7 +65,7 @@ class Restarted extends ReplicaHarness {
     return reply?.status === "error" ? reply.error.code : null;
   }
 
-  /** `refillable` of each observation of an outdated disk since the last look. */
+  /** Returns the `refillable` field of each `disk-outdated` observation since the last call. */
   verdicts(): boolean[] {
     return this.take("emit")
       .flatMap(({ observation }) => "refillable" in observation ? [observation.refillable] : []);
@@ -96,7 +104,7 @@ Deno.test("a peer gets no record and raises no era before its own era is known",
   const mark = { method: "reap.mark", era: 6, plan, rounds: [] } as const;
   assert.equal(node.refusalOf("n2", mark), "ring-moved");
   assert.equal(node.replica.membership.era, OWN_ERA);
-  // n2 may have been restored as well.
+  // n2 may run on an old backup too, so its answer does not release the records to n3.
   node.answer(["n2"], NOTHING);
   node.pass(1_000);
   assert.deepEqual([node.refusalOf("n2", PULL), node.refusalOf("n3", PULL)], [null, "recovering"]);

@@ -1,4 +1,4 @@
-/** Which ranges a disk has to copy, from whom, and what a change of the ring makes of that. */
+/** Tests which ranges a node must copy and from which owners, also after a change of the ring. */
 import assert from "node:assert/strict";
 import { changeBy, IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { Membership } from "../membership/membership.ts";

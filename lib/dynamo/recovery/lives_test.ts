@@ -1,13 +1,11 @@
-/** What a remembered life says about the disk of a new start, and which lives peers remember. */
+/** Tests what a remembered life says about a restarted node's disk, and which lives peers keep. */
 import assert from "node:assert/strict";
 import { Outbox } from "../outbox.ts";
 import type { Boot } from "../types/boot.ts";
 import type { Life } from "../types/life.ts";
 import { PeerLives, verdictOf, witnessesOf } from "./lives.ts";
 
-/**
- * The second start with this disk. The first one had boot number 11 and made 40 durable changes.
- */
+/** The second start on a disk. The first start had boot number 11 and made 40 durable changes. */
 const BOOT: Boot = {
   self: "n1",
   dataId: "d1",

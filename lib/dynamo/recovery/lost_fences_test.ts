@@ -15,7 +15,7 @@ const bench0 = new ReplicaHarness("n1");
 const [FIRST = "", SECOND = "", THIRD = ""] = bench0.replica.ring.primariesOfKey(KEY);
 const VALUE: Siblings = [{ value: "eA==", contentType: "", dot: ["a", 1], clock: [], stampUs: 0 }];
 
-/** Completes all requested changes of the disk. */
+/** Completes all pending saves of the membership and of the disk state. */
 function drain(bench: ReplicaHarness): void {
   for (let i = 0; i < 20; i++) {
     for (const kind of ["save", "save-disk-state"] as const) {
@@ -24,7 +24,7 @@ function drain(bench: ReplicaHarness): void {
   }
 }
 
-/** What THIRD and SECOND know once another node begins to leave. */
+/** Returns the membership in which a node that does not own `KEY` has begun to leave. */
 function withLeavingNode(): Membership {
   const node = IDS.find((id) => ![FIRST, SECOND, THIRD].includes(id)) ?? "";
   const membership = new Membership(bench0.replica.initialConfig, SECOND);
@@ -32,7 +32,7 @@ function withLeavingNode(): Membership {
   return membership;
 }
 
-/** THIRD on a new disk, while another node leaves. */
+/** Starts the node `THIRD` on a new disk, while another node is leaving. */
 function replaced() {
   const planned = withLeavingNode();
   const bench = new ReplicaHarness(THIRD, {}, { dataId: "d2", incarnation: 1, bootNumber: 3 });
@@ -60,7 +60,7 @@ function replaced() {
     drain(bench);
     bench.take("respond");
   };
-  /** The peer answers the boot check, and knows the key's range in this epoch. */
+  /** Lets `peer` answer the boot check with a view in which the key's range has this `epoch`. */
   const answer = (peer: string, epoch: number) => {
     const id = checks.find(({ to }) => to === peer)?.id ?? 0;
     deliver({ kind: "reply", id, reply: { ...reply, membership: inAllParts(stateIn(epoch)) } });
@@ -72,7 +72,7 @@ function replaced() {
       from,
       request: { method: "membership", state: stateIn(epoch) },
     });
-  /** Clients wait no longer for the peers that have not answered. */
+  /** Lets time pass until clients stop waiting for the peers that have not answered. */
   const wait = () => {
     bench.pass(500);
     drain(bench);

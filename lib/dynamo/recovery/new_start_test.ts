@@ -1,4 +1,4 @@
-/** What a node makes of the news that a peer has started. */
+/** Tests how the news that a peer has restarted changes whether a node believes it to be up. */
 import assert from "node:assert/strict";
 import { IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { lineOf } from "../gossip/gossip_core.ts";

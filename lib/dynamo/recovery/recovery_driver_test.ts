@@ -1,4 +1,4 @@
-/** How a replica checks with its peers whether its local data is complete, effect by effect. */
+/** Tests, effect by effect, how a replica checks with its peers whether its data is complete. */
 import assert from "node:assert/strict";
 import { IDS, inAllParts, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { lineOf } from "../gossip/gossip_core.ts";
@@ -19,7 +19,7 @@ const RESTARTED = { bootNumber: 7, writes: 40, previous: { incarnation: 3, bootN
 const REMEMBERED: Life = { dataId: "d1", incarnation: 3, bootNumber: 6, writes: 38 };
 const VALUE: Siblings = [{ value: "eA==", contentType: "", dot: ["a", 1], clock: [], stampUs: 0 }];
 
-/** The answer of a healthy peer. */
+/** Returns a settled peer's answer to a boot check, with the life that the peer remembers. */
 function memory(remembered: Life | null): PeerReply & { readonly status: "boot" } {
   const life = { dataId: "d1", incarnation: 1, bootNumber: 2, writes: 3 };
   return { status: "boot", remembered, life, lifeStatus: "settled" };
@@ -27,7 +27,7 @@ function memory(remembered: Life | null): PeerReply & { readonly status: "boot" 
 
 type Call = ReturnType<ReplicaHarness["take"]>[number] & { kind: "call" };
 
-/** The calls of that method, by peer. */
+/** Takes the pending calls of `method` from the harness, and returns them by peer. */
 function callsOf(bench: ReplicaHarness, method: PeerRequest["method"]): Map<string, Call> {
   const all = bench.take("call");
   const others = all.filter(({ request }) => request.method !== method);
@@ -45,7 +45,7 @@ function fail(bench: ReplicaHarness, call: Call | undefined, undelivered: boolea
   bench.step({ kind: "call-failed", id: call?.id ?? 0, undelivered, reason: "gone" });
 }
 
-/** The reply to a peer that reads the key from the replica under test. */
+/** Lets the peer `from` read the key from the replica under test, and returns the reply. */
 function readBy(bench: ReplicaHarness, from: string): PeerReply {
   bench.step({ kind: "peer", id: 900, from, request: { method: "replica.get", key: KEY } });
   const load = bench.take("load").at(-1);
@@ -114,7 +114,7 @@ Deno.test("a node that can reach no peer serves only R = 1, until a peer appears
   for (const call of callsOf(bench, "boot.check").values()) fail(bench, call, true);
   assert.ok(bench.replica.isReady);
   assert.equal(get(1), "read");
-  // The failed calls to its peers say nothing that would help.
+  // The error leaves out the failed calls to the peers, which would not help the client.
   assert.match(get(2), /^Only 0 of the 2 replies [^.]*\. \w+ has just started: no peer has [^.]*$/);
   assert.ok(isRefused(readBy(bench, SECOND)), "a peer that appears is checked with first");
   readBy(bench, THIRD);
@@ -183,7 +183,7 @@ Deno.test("an incarnation whose save fails is not sent, and is saved again", () 
 });
 
 Deno.test("a node of the initial cluster detects that its disk was replaced", () => {
-  // Its own initial configuration names the new directory. Only its peers know the old one.
+  // The node's initial configuration names the new directory. Only its peers know the old one.
   const bench = new ReplicaHarness(FIRST, {}, { incarnation: 1, bootNumber: 9 });
   bench.step({ kind: "start" });
   drain(bench);
@@ -199,9 +199,9 @@ Deno.test("a node of the initial cluster detects that its disk was replaced", ()
   assert.ok(isRefused(readBy(bench, SECOND)));
 });
 
-// Other state that must be durable or must be refused ----------------------------------------------
+// Other state that must be durable or must be refused ---------------------------------------------
 
-/** THIRD leaves; the bench is the first owner of KEY's range and writes its register. */
+/** Returns a harness for the register writer of `KEY`'s range, after `sender` began to leave. */
 function withSender(sender: string): { bench: ReplicaHarness; change: MembershipState } {
   const bench = new ReplicaHarness(FIRST);
   const { change } = draft({ kind: "leave", node: sender }, new Membership(INITIAL_CONFIG, SECOND));
@@ -331,9 +331,7 @@ Deno.test("a removed node can join again only with an empty disk, even if gossip
 
 // Forgotten guarantees ----------------------------------------------------------------------------
 
-/**
- * THIRD leaves, and another node receives its share of KEY's range: before and after the transfer.
- */
+/** Returns the membership before and after the leaving node `THIRD` hands `KEY`'s range over. */
 function rangeSender() {
   const planned = new Membership(INITIAL_CONFIG, SECOND);
   planned.merge(draft({ kind: "leave", node: THIRD }, planned).change);

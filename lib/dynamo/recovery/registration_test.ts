@@ -8,7 +8,7 @@ import { onCompared, registerEpochs, unawareOf } from "./registration.ts";
 
 const { initialConfig } = new ReplicaHarness("n1").replica;
 
-/** n1, whose entry in the membership names 500 as the first epoch that it may begin. */
+/** Sets up n1 with `changes` in its membership entry, by default an `epochsFrom` of 500. */
 function registered(changes: Partial<MemberEntry> = { epochsFrom: 500 }) {
   const membership = new Membership(initialConfig, "n1");
   const own = membership.entry("n1") as MemberEntry;

@@ -1,4 +1,6 @@
-/** Holds the tables and the diagram of `docs/design.md` to the machine. */
+/**
+ * Checks the tables and the diagram of `docs/design.md` against the state machine in `trust.ts`.
+ */
 import assert from "node:assert/strict";
 import {
   isTrusted,
@@ -54,7 +56,7 @@ const eventOf = (kind: string, more = {}) =>
   ({ kind, ...DETAILS[kind as TrustEvent["kind"]], ...more }) as TrustEvent;
 const namesIn = (cell = "") => [...cell.matchAll(/`([a-z-]+)`/g)].map(([, name]) => name as string);
 
-/** The cells of the table that has this heading in its first column. */
+/** Returns the rows of the design's table whose first column has this heading, split into cells. */
 function table(heading: string): string[][] {
   const lines = PAGE.slice(PAGE.search(new RegExp(`^\\| ${heading} +\\|`, "m"))).split("\n\n")[0];
   return (lines ?? "").split("\n").slice(2).map((line) => line.split("|").slice(1, -1));
@@ -84,7 +86,7 @@ Deno.test("trust: every state and event lead where the design says", () => {
 
 type Arrow = readonly [from: string, event: string, to: string];
 
-/** Reads `a ──event──▶ b`, `b ◀──event── a`, and `│ event` above a `▼`. */
+/** Parses a diagram's arrows: `a ──event──▶ b`, `b ◀──event── a`, and `│ event` above a `▼`. */
 function arrowsIn(diagram: string): Arrow[] {
   const lines = diagram.split("\n");
   const wordAt = (row: number, column: number): string =>

@@ -1,4 +1,4 @@
-/** A node whose disk was replaced copies everything from the other owners, whoever is slow to answer. */
+/** Tests that a node on a replaced disk copies all its data, even if some owners answer slowly. */
 import assert from "node:assert/strict";
 import { ReplicaCluster } from "../../../tests/core/replica_cluster.ts";
 import { IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
@@ -20,7 +20,7 @@ const SIBLINGS: Siblings = [
   { value: "eA==", contentType: "", dot: ["a", 1], clock: [], stampUs: 0 },
 ];
 
-/** A cluster in which one node has just started on an empty disk. */
+/** Returns a cluster in which one node has just started on an empty disk. */
 function wiped(
   gossipIntervalMs: number,
   before: (cluster: ReplicaCluster) => void = () => {},
@@ -46,10 +46,13 @@ function pass(cluster: ReplicaCluster, ms: number): void {
   }
 }
 
-/** What a node knows of others when nothing is under way. All other collections of its parts are lists of work. */
+/**
+ * The collections in a node's parts that hold knowledge of other nodes, and so stay filled at rest.
+ * All other collections hold work in progress.
+ */
 const KNOWLEDGE = new Set(["states", "last", "heard"]);
 
-/** The work that the parts of a node have in progress: the collections that are not empty. */
+/** Returns the names of the collections in a node's parts that still hold work in progress. */
 function workOf({ replica }: ReplicaHarness): string[] {
   const { parts } = replica as unknown as { readonly parts: Readonly<Record<string, object>> };
   return Object.entries(parts).filter(([name]) => name !== "node").flatMap(([part, fields]) =>
@@ -130,7 +133,7 @@ Deno.test("wiped disk: what was copied before a range got a new owner does not c
   const node = new ReplicaHarness(WIPED, { ...CONFIG, gossipIntervalMs: 0 }, boot);
   node.step({ kind: "start" });
   const life = { dataId: "d1", incarnation: 4, bootNumber: 0, writes: 0 };
-  /** Answers for the disk and for the peers, up to the next questions about what these hold. */
+  /** Completes the node's disk accesses and boot checks, and returns its `range.keys` calls. */
   const listings = () => {
     for (let round = 0; round < 5; round++) {
       node.saved();
