@@ -1,10 +1,11 @@
 /**
- * Sends and answers boot checks, the calls by which a node finds out whether its disk is current.
+ * Sends and answers boot checks, the calls by which a node finds out whether its disk is its
+ * latest.
  *
- * The answer has the life that the peer remembers of the caller (`lives.ts`), the parts of the
- * membership in which the two nodes differ, and the state of the peer's own disk. Despite its name,
- * the call is also used long after a start: it spreads doubts, and where gossip is off, it spreads
- * lives and changes of the membership too.
+ * An answer has the life that the peer remembers of the caller (`lives.ts`), the parts of the
+ * membership in which the two nodes differ, and the state of the peer's own disk. Despite their
+ * name, boot checks are also used long after a start. They spread doubts, and if gossip is off,
+ * they spread lives and changes of the membership too.
  */
 import { differingParts, entriesIn, partDigestsOf } from "../membership/membership_difference.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -20,7 +21,9 @@ export class BootCheck {
   constructor(
     readonly id: number,
     readonly peer: NodeId,
-    /** This node's durable `epochsFrom` when the check was sent: see `registration.ts`. */
+    /**
+     * The `epochsFrom` that this node had on its disk when it sent the check (`registration.ts`).
+     */
     readonly toldEpoch: number | undefined,
     /** True if the check was sent to deliver news: see {@link BootChecks.tell}. */
     readonly hasNews: boolean,
@@ -41,20 +44,19 @@ export class BootChecks {
     return this.asked.size > 0;
   }
 
-  /** The peers that have yet to get this node's news: see {@link tell}. */
   get owedNews(): ReadonlySet<NodeId> {
     return this.untold;
   }
 
-  /** Forgets the news for nodes that are no longer members. */
+  /** Drops the boot checks that are owed to nodes which are no longer members. */
   onRing(): void {
     const { peers } = this.node;
     for (const peer of this.untold) if (!peers.includes(peer)) this.untold.delete(peer);
   }
 
   /**
-   * Sends a check to each of the peers, unless one is already in flight to it. A node that waits
-   * for a restore sends none.
+   * Sends a boot check to each of `peers` that has none in flight. Sends nothing while this node
+   * waits for a restore.
    */
   ask(peers: Iterable<NodeId>): void {
     const { node, disk } = this;
@@ -82,15 +84,18 @@ export class BootChecks {
   }
 
   /**
-   * Sends news to the peers. A check that is already in flight does not have the news, so its peer
-   * stays in `untold` and gets another check later.
+   * Sends boot checks to `peers` to deliver news, such as a new doubt. A check that is already in
+   * flight lacks the news, so its peer stays in `untold` and gets another check later.
    */
   tell(peers: readonly NodeId[]): void {
     for (const peer of peers) this.untold.add(peer);
     this.ask(peers);
   }
 
-  /** Ends a call. Without gossip, news is sent again until the peer has the same membership. */
+  /**
+   * Ends a boot check; `answer` is null if the call has failed. If gossip is off, a check with news
+   * is repeated until an answer shows that the peer has the same membership as this node.
+   */
   end({ id, peer, hasNews }: BootCheck, answer: BootAnswer | null): void {
     const { conversations, config, peers } = this.node;
     conversations.end(id);
@@ -106,7 +111,8 @@ export class BootChecks {
     const { state } = registry.durable;
     const { record } = doubts;
     const parts = differingParts(partDigestsOf(state), asked.membership);
-    // Only the durable era is told. If that is still 0, the caller must not take it for the cluster's.
+    // The answer reports only the durable era. `blank` warns the caller that an era of 0 is not the
+    // cluster's era: this node has not learned the era, or has not saved it yet.
     const isBlank = (trust.age === "blank" || node.membership.era > 0) && (state.era ?? 0) === 0;
     return {
       status: "boot",
@@ -121,7 +127,7 @@ export class BootChecks {
     };
   }
 
-  /** A node of another timeline gets the whole view, and nothing that it says is noted. */
+  /** Answers a boot check from another timeline with the whole membership, and records nothing. */
   answerOutsider(request: number, from: NodeId, asked: RequestOf<"boot.check">): void {
     this.node.out.respond(request, this.answerTo(from, { ...asked, membership: "" }));
   }
@@ -132,18 +138,19 @@ export class BootChecks {
     const reply = this.answerTo(from, asked);
     doubts.onPeerW(from, asked.w);
     this.noteLife(from, asked.life, asked.status);
-    // Without gossip, the caller does not report its life again, so the life must be durable here
-    // before the answer leaves. With gossip nothing was noted, and the answer leaves at once: the
-    // caller takes no writes while it waits, and a full disk here must not prolong that.
+    // Without gossip, the caller does not report its life again, so this node saves the life before
+    // it answers. With gossip, no life was recorded and the answer leaves at once: the caller takes
+    // no writes while it waits, and a full disk on this node must not prolong that wait.
     const isNoted = node.config.gossipIntervalMs === 0 && asked.status !== "unconfirmed";
     if (!isNoted || registry.isDurable) node.out.respond(request, reply);
     else registry.afterwards({ kind: "respond", request, reply });
   }
 
   /**
-   * Remembers the life that a peer has reported in a check or in its answer, but only if gossip is
-   * off. A check may be a late message from an earlier life. Gossip is the safer source, because it
-   * also carries the remembered life back to the peer, which then raises its incarnation above it.
+   * Records the life that a peer has reported in a boot check or in an answer, but only if gossip
+   * is off. A boot check may be a delayed message from an earlier life. Gossip is the safer source,
+   * because it also carries the recorded life back to the peer, which then raises its incarnation
+   * above that life's.
    */
   noteLife(peer: NodeId, life: Life, status: LifeStatus): void {
     const { config, liveness } = this.node;

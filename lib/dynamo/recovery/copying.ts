@@ -1,14 +1,9 @@
 /**
- * Runs the copies that `holdings.ts` asks for, and detects when copying may not recover all writes.
+ * Runs the copies of ranges that `holdings.ts` asks for, and detects when they may miss writes.
  *
- * An acknowledged write is on W disks, so it survives while fewer than W of them are missing. No
- * node sees all disks. Instead, both sides of a copy report the missing disks that they know of:
- *
- * 1. With W = 2, n2 and n3 start on empty disks. Each knows only of its own missing disk.
- * 2. n2 asks n3 for the keys of a range, and names its missing disk. n3's answer names the other.
- * 3. That makes W missing disks, so the range is in doubt (`doubts.ts`).
- *
- * This file also handles the return of such a disk, which hands its records to their owners.
+ * Both sides of a copy report the missing disks that they know of. This file counts those disks,
+ * and raises a doubt (`doubts.ts`) when W disks of a range are missing. If a missing disk returns,
+ * this file hands its records to their owners. See "Ranges in doubt" in docs/design.md.
  */
 import type { MembershipActs } from "../membership/membership_acts.ts";
 import type { RangeReceiver } from "../membership/range_receiver.ts";
@@ -24,15 +19,16 @@ import { removedDisks, verdictOf } from "./lives.ts";
 
 export class Copying {
   /**
-   * The missing disks that each peer reported when it copied from this disk. They matter if this
-   * disk later turns out to be a backup:
+   * The missing disks that each peer last reported when it copied from this disk. The map is kept
+   * only in memory, and only until a refill of this disk begins. The map matters if this disk turns
+   * out to be a backup after the peer's refill has ended:
    *
    * 1. With W = 2, only n1 and n2 have a write. n1 restarts on an older backup, and n2 on an empty
-   *    disk. The peers that answer n1 remember nothing later, so n1 trusts its disk.
-   * 2. n2 refills from n1 and n3. It counts one missing disk, its own, and finishes.
+   *    disk. The peers that answer n1 remember no later life, so n1 trusts its disk.
+   * 2. n2 refills from n1 and n3. n2 counts one missing disk, its own, and finishes.
    * 3. n4 comes back and reports a later life of n1, so n1 refills too.
-   * 4. n2 has finished, and reports no missing disk any more. Without this map n1 would also count
-   *    only one, and the write would be gone without a doubt being raised.
+   * 4. n2 has finished, and reports no missing disk. Without this map, n1 would count only its own
+   *    missing disk, and the write would be gone without any doubt being raised.
    */
   private readonly copiers = new Map<NodeId, readonly MissingDisk[]>();
   private polledAt: Micros = -Infinity;
@@ -59,7 +55,7 @@ export class Copying {
     this.copiers.clear();
   }
 
-  /** A peer asks for the range's keys, and reports the missing disks that it knows of. */
+  /** Handles the missing disks that a peer reports when it asks for the keys of a range to copy. */
   onListed(range: Interval, peer: NodeId, missing: readonly MissingDisk[]): void {
     const { recovery } = this.node;
     if (missing.length === 0) return;
@@ -67,7 +63,7 @@ export class Copying {
     if (!("cause" in recovery.trust)) this.copiers.set(peer, missing);
   }
 
-  /** The missing disks of a range, as far as this node knows them without its other owners. */
+  /** Returns the range's missing disks that this node knows of without asking other owners. */
   missingIn(start: Position): MissingDisk[] {
     const { membership, recovery, ring } = this.node;
     const owners = ring.primaries(ring.rangeAt(start));
@@ -75,8 +71,9 @@ export class Copying {
   }
 
   /**
-   * Begins copies as far as there is room, and ends those that have no source left. If a doubt
-   * waits for this disk, and no refill is under way, also hands the disk's records back.
+   * Begins transfers for the unfinished copies while `RangeReceiver` has room, and ends the copies
+   * that have no source left. If a doubt waits for this disk and no refill is under way, also hands
+   * the disk's records back to their owners.
    */
   advance(): void {
     const { liveness, recovery: { holdings } } = this.node;
@@ -90,7 +87,7 @@ export class Copying {
     if (this.isAwaited && this.node.recovery.cause === null) this.handBack();
   }
 
-  /** Everything that the owner held of the range was copied. */
+  /** Records that this node has copied everything that `owner` held of the transfer's range. */
   onMerged({ start, hasCompleteSource, missing }: RangeTransfer, owner: NodeId): void {
     const { recovery: { holdings }, registry } = this.node;
     const wasIncomplete = holdings.wasNeverComplete(start);
@@ -99,14 +96,15 @@ export class Copying {
     this.review(start);
   }
 
-  /** Counts what a copy has found so far, and ends it if no source is left. */
+  /** Counts the missing disks that a range's copy has found, and ends it if no source is left. */
   private review(start: Position): void {
     const { recovery, registry, ring, out } = this.node;
     const copy = recovery.holdings.copies.get(start);
     if (copy === undefined) return;
     const { reason, sources, seen, hasCompleteSource } = copy;
-    // Count only while this node makes up for a missing disk itself. Otherwise a slow copy could
-    // add up n2's disk, which was refilled in the morning, and n3's, which was lost at noon.
+    // Missing disks are counted only while this node itself makes up for one. Otherwise a slow copy
+    // could add up disks that were never missing at the same time, such as n2's disk, which was
+    // refilled in the morning, and n3's, which was lost at noon.
     if (recovery.makesUpFor(start).length > 0) this.count(ring.range(ring.rangeAt(start)), seen);
     if (out.guard("sources-left", sources.length > 0)) return;
     recovery.holdings.end(start);
@@ -114,7 +112,7 @@ export class Copying {
     if (reason !== "refill") registry.save();
   }
 
-  /** Raises a doubt if W disks of the range are missing, with those `seen` by other owners. */
+  /** Raises a doubt if W disks of the range are missing, counting those `seen` by other owners. */
   count(range: Interval, seen: readonly MissingDisk[]): void {
     const { boot: { self, incarnation, bootNumber }, recovery, registry, peers } = this.node;
     const missing = [...this.missingIn(range.start), ...seen];
@@ -128,7 +126,7 @@ export class Copying {
 
   // Disks that return -----------------------------------------------------------------------------
 
-  /** Whether a doubt waits for this disk. */
+  /** True if this node is a member, and its disk is one that an open doubt lists as missing. */
   get isAwaited(): boolean {
     const { recovery } = this.node;
     return recovery.doubts.areOpen && this.node.isMember &&
@@ -136,9 +134,9 @@ export class Copying {
   }
 
   /**
-   * True if this disk is the missing one, and not a backup of it. After a refill and a restart, the
-   * numbers of a backup may have overtaken those of the missing life. `verdictOf` then says `same`,
-   * so `olderThan` is checked too.
+   * True if this node's disk is the disk `missing`, and not a backup of that disk. `verdictOf`
+   * alone cannot tell: after a refill and a restart, a backup's incarnation and count of changes
+   * may have overtaken those of the missing life. `olderThan` still lists that life.
    */
   private isDisk(missing: MissingDisk): boolean {
     const { boot, recovery: { trust } } = this.node;
@@ -147,8 +145,9 @@ export class Copying {
   }
 
   /**
-   * Offers all records to their owners, and marks this disk as back once they have confirmed. If
-   * the doubt ended earlier, the disk could go missing again with the only copy of a write.
+   * Offers all records of this disk to their owners, and marks the disk as back once the owners
+   * have confirmed them. If the doubt ended before that, the disk could go missing again with the
+   * only copy of a write.
    */
   private handBack(): void {
     const { recovery, registry, out, peers } = this.node;
@@ -162,9 +161,10 @@ export class Copying {
   /**
    * Merges a peer's doubts, and returns true if anything was new.
    *
-   * When the last doubt about a lost range ends, the range becomes complete: its disks have handed
-   * their records back, or an operator has given them up. Waiting for a complete owner would not
-   * do, because the returned disks may belong to former owners.
+   * If the merge ends the last doubt about a lost range, the range becomes complete on this disk:
+   * the missing disks have handed their records back, or an operator has given them up. Waiting for
+   * an owner with a complete disk would not work, because the returned disks may belong to former
+   * owners.
    *
    * The exception is a range with fewer than W owners, whose loss raises no doubt of its own:
    *
@@ -172,7 +172,7 @@ export class Copying {
    * 2. n1 loses its disk. The range is lost, but one missing disk raises no doubt.
    * 3. The old doubt ends. That says nothing about n1's data, so the range must stay lost.
    *
-   * Such a range therefore becomes complete only if a doubt named a disk of this node.
+   * Such a range becomes complete only if a doubt was waiting for a disk of this node.
    */
   learn(record: DoubtRecord): boolean {
     const { config, recovery: { doubts, holdings }, ring, self } = this.node;
@@ -187,19 +187,20 @@ export class Copying {
     return true;
   }
 
-  /** The starts of this node's lost ranges: copying has ended, and no source was complete. */
+  /** The starts of this node's lost ranges, which were never complete on its trusted disk. */
   get lost(): Position[] {
     const { recovery } = this.node;
     return recovery.holdings.neverComplete.filter((start) => recovery.isTrustedAt(start));
   }
 
   /**
-   * Once a second, asks the other owners of lost ranges whether they have the data again. With
-   * `inTurn`, also asks one peer in rotation, to exchange doubts or to learn the era.
+   * Sends boot checks to the other owners of lost ranges, to learn whether they have the data
+   * again. With `inTurn`, also asks one peer in rotation, to exchange doubts or to learn the era.
+   * Does nothing if the last poll was less than `pollEveryMs` ago.
    */
   poll(inTurn: boolean): void {
     const { out: { now }, peers, recovery: { holdings } } = this.node;
-    // A clock that was set back must not hold the questions up.
+    // `Math.abs` keeps the polls going after the clock was set back.
     if (Math.abs(now - this.polledAt) < this.node.knobs.pollEveryMs * MICROS_PER_MS) return;
     this.polledAt = now;
     const owners = new Set(this.lost.flatMap((start) => holdings.othersAt(start)));
@@ -207,7 +208,7 @@ export class Copying {
     this.checks.ask(peers.filter((peer, i) => i === turn || owners.has(peer)));
   }
 
-  /** Copies a lost range again if the peer owns it and does not list it as never complete. */
+  /** Begins to copy each lost range that `peer` also owns and does not list as never complete. */
   onAnswer(peer: NodeId, neverComplete: readonly Position[] = []): void {
     const { holdings } = this.node.recovery;
     const lacking = new Set(neverComplete);
@@ -218,8 +219,8 @@ export class Copying {
   }
 
   /**
-   * Carries out `admin accept-loss`: what the owners hold of these ranges counts as complete.
-   * Returns the starts of the ranges whose loss or doubt has ended.
+   * Carries out `admin accept-loss`: the owned ranges among `starts` count as complete with
+   * whatever data they have. Returns the starts of the ranges whose loss or doubt has ended.
    */
   accept(starts: readonly Position[]): Position[] {
     const { recovery: { holdings, doubts }, ring, peers } = this.node;

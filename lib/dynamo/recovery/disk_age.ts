@@ -1,24 +1,17 @@
 /**
- * Detects a disk that is a backup from before the last reaping of tombstones. Such a disk would
- * bring deleted keys back:
+ * Detects a disk that is a backup from before the last reaping of tombstones, and so could bring
+ * deleted keys back. The evidence is the disk's era: a member that was merely down is at most one
+ * era behind. See "Why a deleted key cannot come back" in docs/design.md.
  *
- * 1. n1 is backed up in era 7, with a value of key k.
- * 2. A client deletes k. By era 10 all owners have dropped the tombstone.
- * 3. n1 starts on the backup. Nothing supersedes the value any more, so repair would spread it.
- *
- * The disk's era gives it away. An era begins only when every member has stored the one before
- * (`repair/reaping.ts`), so a member that was merely down is at most one era behind, however long
- * it was away. But by the time a tombstone is dropped, all members are at least two eras ahead of
- * any backup from before the delete.
- *
- * A used disk therefore never adopts an era that is two ahead, which would destroy the evidence.
- * The node becomes a *suspect*: it serves nothing, and asks its peers until it can decide. It is
- * cleared if the disk has no records, if the node was removed and stays out anyway, or if no peer
- * is ahead any more. Otherwise the disk is outdated, and the host is told once. A disk of an
+ * A node on a used disk does not adopt an era that is two or more ahead, because that would erase
+ * the evidence. Instead the node becomes a *suspect*: it serves nothing, and holds an *inquiry*, in
+ * which it sends boot checks to its peers until it can decide. The suspect is cleared if the disk
+ * has no records, if the node was removed and stays out anyway, or if all peers have answered and
+ * none is that far ahead. Otherwise the disk is outdated, and the host is told once. A disk of an
  * earlier timeline (`timelines.ts`) goes through the same inquiry, but is never cleared.
  *
  * A former member is not asked about tombstones, so it adopts no era but the first of a timeline.
- * Otherwise its disk would look recent, should it ever take a member's place again.
+ * Otherwise its disk would look recent if the node ever became a member again.
  */
 import { isNewer, Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
@@ -33,18 +26,18 @@ import type { TrustEvent } from "./trust.ts";
 
 const ERAS_BEHIND_MIN = 2;
 
-/** What a suspect knows so far. */
+/** What a node has found out so far while it checks whether its disk is outdated. */
 interface Inquiry {
-  /** This node's view merged with its peers'. A separate copy, so that the disk keeps its era. */
+  /** The membership as the peers report it, kept apart so that the disk keeps its own era. */
   readonly view: Membership;
-  /** What each peer last said. */
+  /** Each peer's last answer to a boot check. */
   readonly answers: Map<NodeId, BootAnswer>;
   /**
-   * The lives of this node that peers have reported, by boot number. A peer's last answer may lack
-   * one, because that peer has got an older disk meanwhile.
+   * The lives of this node that peers have reported, by boot number. `answers` is not enough: a
+   * peer that has restarted on an older disk may have forgotten a life that it reported earlier.
    */
   readonly lives: Map<number, Life>;
-  /** Whether the disk holds any record, even a damaged one; null until a scan has found out. */
+  /** True if the disk holds any record, even a damaged one; null until a scan has found out. */
   hasRecords: boolean | null;
   scan: number | null;
 }
@@ -57,14 +50,14 @@ export class DiskAge {
     private readonly driver: { on(event: TrustEvent): void; judge(remembered: Life): void },
   ) {}
 
-  /** True if `era` is further ahead of this disk than downtime can explain. */
+  /** True if `era` is at least two ahead of this disk's era, which downtime cannot explain. */
   isBehind(era = 0): boolean {
     return era >= this.node.membership.era + ERAS_BEHIND_MIN;
   }
 
   /**
-   * Makes a used disk a suspect if a peer's era is too far ahead. Returns false while the node
-   * serves nothing because of its disk (`Recovery.suspicion`).
+   * Makes a used disk a suspect if a peer's `era` is at least two ahead, unless this node was
+   * removed. Returns false while the node serves nothing because it has a `Recovery.suspicion`.
    */
   accepts(era: number | undefined, status = this.statusAfter([])): boolean {
     const { membership, recovery, self } = this.node;
@@ -77,14 +70,16 @@ export class DiskAge {
   }
 
   /**
-   * The part of a membership update that this node may merge. A suspect gets only the other
-   * members' entries. A former member gets no era but the timeline's first, and neither does a used
-   * disk until a peer has answered a boot check. Otherwise delayed messages could hide the age of a
-   * backup:
+   * Returns the part of a membership update that this node may merge. An update without an era is
+   * returned whole. Of any other update, a suspect gets only the other members' entries.
+   *
+   * A former member gets no era but the timeline's first. The same holds for a disk that may be
+   * outdated, until a peer has answered a boot check. Otherwise delayed messages could hide the age
+   * of a backup:
    *
    * 1. n1 starts on a backup from era 7, while the cluster is in era 10.
-   * 2. Old messages of eras 8 and 9 arrive. Each is only one ahead, so n1 adopts both.
-   * 3. n2 answers with era 10, and n1 passes for a node that was merely down.
+   * 2. Old messages of eras 8 and 9 arrive. Each is only one era ahead, so n1 adopts both.
+   * 3. n2 answers with era 10, and n1 looks like a node that was merely down.
    */
   learnable(news: MembershipState): MembershipState {
     if (news.era === undefined) return news;
@@ -96,7 +91,7 @@ export class DiskAge {
       : news;
   }
 
-  /** The status of this node with this directory, once these entries are merged. */
+  /** Returns the member status of this node with this data directory, once `entries` are merged. */
   private statusAfter(entries: MembershipState["members"]): MemberStatus | undefined {
     const { membership, boot: { self, dataId } } = this.node;
     const known = membership.entry(self);
@@ -117,7 +112,11 @@ export class DiskAge {
     this.advance();
   }
 
-  /** A suspect learns only who the other members are: its host needs their addresses. */
+  /**
+   * Merges `news` into the inquiry's view, and returns the only part that a suspect itself may
+   * learn: the other members' entries, because its host needs their addresses. Returns no entries
+   * if no inquiry is under way.
+   */
   private addressesIn(news: MembershipState): MembershipState {
     this.inquiry?.view.merge(news);
     const members = news.members.filter(({ member }) => member.id !== this.node.self);
@@ -134,7 +133,7 @@ export class DiskAge {
     this.decide();
   }
 
-  /** Scans for a record if that is still to do. Decides again, as peers may have been removed. */
+  /** Scans for a record if that is still needed, and tries again to decide the inquiry. */
   advance(): void {
     const { inquiry } = this;
     if (inquiry?.hasRecords === null) inquiry.scan ??= this.node.out.scan("disk-age", {}, null, 1);
@@ -156,10 +155,11 @@ export class DiskAge {
     if (this.inquiry === null) return;
     const { isMember: wasMember, recovery, registry, out, boot: { self, dataId } } = this.node;
     const { view, answers, lives, hasRecords } = this.inquiry;
-    // Only an answer brings the whole view of a member that is ahead.
+    // The disk is shown to be behind only by an answer to a boot check, because only such an answer
+    // brings the whole view of the peer that is ahead.
     const isShown = [...answers.values()].some((answer) => this.isBehind(eraOf(answer)));
-    // If all peers have answered and none is ahead, the disks that were ahead are gone. The
-    // suspicion is dropped, since a restart would find no evidence for it either.
+    // If all peers have answered and none is two eras ahead, the disks that were ahead are gone.
+    // The suspicion is then dropped, since a restart would find no evidence for it either.
     const isRefuted = !isShown && !recovery.isApart &&
       view.peers.every((peer) => answers.has(peer));
     if (!(isShown || isRefuted) || hasRecords === null) return;
@@ -168,10 +168,11 @@ export class DiskAge {
       this.inquiry = null;
       this.driver.on({ kind: "cleared", isEmpty: !hasRecords });
       registry.learn(isRefuted ? { ...view.state(), era: 0 } : view.state());
-      // A cleared disk may still be a backup, such as an empty one. Judge the remembered lives at
-      // once, or the disk would seem unchallenged until the peers answer again.
+      // A cleared disk may still be a backup, such as an empty one. The lives that peers have
+      // reported are judged at once, or the disk would seem to be the latest until the peers answer
+      // again.
       for (const life of lives.values()) this.driver.judge(life);
-      // A member's disk that is so far behind is a backup, even if no peer remembers a later life.
+      // A member's disk that is two eras behind is a backup, whatever lives its peers remember.
       if (isShown && wasMember && !isRemoved && this.node.isMember) {
         this.driver.on({ kind: "other-disk", cause: ROLLED_BACK, life: null });
       }
@@ -190,9 +191,10 @@ function eraOf({ membership }: BootAnswer): number {
 }
 
 /**
- * True if each of the node's ranges has another owner with a complete disk, so that the host may
- * set this disk aside. Null while more answers are needed. An owner that is recovering counts as
- * lacking the range: its refill waits for this node, so waiting for it would be a deadlock.
+ * Returns true if each of the node's ranges has another owner with a complete disk, so that the
+ * host may set this disk aside. Returns false if all other owners of some range lack that range,
+ * and null while more answers are needed. A recovering owner counts as lacking the range: its
+ * refill waits for this node, so waiting for that owner would be a deadlock.
  */
 function isRefillable(self: NodeId, { view, answers }: Inquiry): boolean | null {
   const { ring } = view;

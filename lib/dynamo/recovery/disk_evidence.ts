@@ -1,6 +1,7 @@
 /**
- * Evidence that a node runs on another disk than before: an empty one, or a backup. It comes from
- * the membership, which names each member's directory, and from the lives that peers remember.
+ * Finds out whether a node runs on a disk that is not its latest, such as an empty disk or a
+ * backup. The evidence comes from the membership, which names each member's data directory, and
+ * from the lives that peers remember.
  */
 import type { NodeContext } from "../node_context.ts";
 import { type RecoveryCause, ROLLED_BACK, SETTLED } from "../types/boot.ts";
@@ -16,7 +17,7 @@ export class DiskEvidence {
     private readonly driver: { on(event: TrustEvent): void },
   ) {}
 
-  /** Compares this disk with what the membership says of its node. */
+  /** Reports this disk as replaced if the membership shows that the node has had another disk. */
   judgeDirectory(): void {
     const { membership, boot, self, removal, recovery: { holdings } } = this.node;
     const entry = membership.entry(self);
@@ -26,8 +27,8 @@ export class DiskEvidence {
       const life = dataId === undefined ? null : lifeOfDirectory(dataId);
       this.report("replaced", life);
     }
-    // A new disk normally owns nothing. But a removed node that is admitted again before its ranges
-    // have moved still owns them, and must refill them.
+    // A newly admitted node normally owns no range. But a removed node that is admitted again
+    // before its ranges have moved still owns them, and must refill them on its new disk.
     if (this.disk.wanted.condition === undefined && holdings.neverComplete.length > 0) {
       const life = lifeOfDirectory(entry.removedData?.at(-1));
       this.report("replaced", life);
@@ -35,8 +36,9 @@ export class DiskEvidence {
   }
 
   /**
-   * Acts on a life that a peer remembers of this node: raises the incarnation above it, and reports
-   * any other disk that it reveals. True if the life confirms this disk.
+   * Compares this disk with a life that a peer remembers of this node. Reports any other disk that
+   * the life reveals, and raises this node's incarnation above the life's. Returns true if the life
+   * confirms this disk. A life of the present boot is ignored.
    */
   assess({ dataId, incarnation, bootNumber, writes }: Life): boolean {
     const { boot, membership, recovery, self } = this.node;
@@ -44,8 +46,8 @@ export class DiskEvidence {
     const verdict = verdictOf(life, boot);
     if (verdict === "current" || incarnation >= INCARNATION_MAX) return false;
     const entry = membership.entry(self);
-    // An old backup of a peer may remember a directory that was removed before this one was
-    // admitted.
+    // A peer that runs on an old backup may remember a directory with which this node was once
+    // removed. A life of such a directory counts only if this disk is already known to be replaced.
     const isRelevant = !entry?.removedData?.includes(dataId) || recovery.cause === "replaced";
     // A sole founder that restarts on an empty disk writes a new configuration, which names the new
     // directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
@@ -56,8 +58,8 @@ export class DiskEvidence {
     ) {
       this.report("replaced", life);
     }
-    // The incarnation is saved after the finding, because it destroys the evidence. If the node
-    // crashed with only the higher incarnation on its disk, the backup would pass at the next start.
+    // The higher incarnation destroys the evidence of a backup, so it is saved after the finding.
+    // If a crash left only that incarnation saved, the backup would pass at the next start.
     if (incarnation >= this.disk.wanted.incarnation) {
       this.disk.save({
         incarnation: incarnation + (dataId === boot.dataId ? 1 : STARTS_UNHEARD_MAX),

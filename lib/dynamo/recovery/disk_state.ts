@@ -2,8 +2,8 @@
  * Saves the incarnation and the condition of this node's disk. One save runs at a time, and always
  * writes the newest state.
  *
- * Peers are told only what is durable. If a node announced incarnation 8 and crashed before saving
- * it, the next start could use 8 again.
+ * Peers are told an incarnation only once it is durable. If a node announced incarnation 8 and
+ * crashed before saving it, the next start could use 8 again.
  */
 import type { NodeContext } from "../node_context.ts";
 import { type DiskCondition, type DiskState, SETTLED } from "../types/boot.ts";
@@ -13,16 +13,16 @@ import { isFilling, isTrusted, servingOf } from "./trust.ts";
 
 interface DiskKnowledge {
   readonly incarnation: number;
-  /** Undefined for a directory that never belonged to a member. */
+  /** The disk's condition; undefined for a directory that has never belonged to a member. */
   readonly condition: DiskCondition | undefined;
 }
 
 export class DiskStateKeeper {
-  /** The state that should become durable. Its incarnation is never below that of `saved`. */
+  /** The disk state that should become durable. Its incarnation is never below that of `saved`. */
   wanted: DiskKnowledge;
   saved: DiskKnowledge;
   private saving: DiskKnowledge | null = null;
-  /** The number of saves of the membership document that must end before this state is saved. */
+  /** The number of new conditions that wait for a save of the membership document: see `save`. */
   private documentsAwaited = 0;
 
   constructor(private readonly node: NodeContext) {
@@ -35,7 +35,7 @@ export class DiskStateKeeper {
     return { dataId, incarnation, bootNumber, writes };
   }
 
-  /** What peers are told of the disk. */
+  /** The status of this disk, as it is reported to peers in gossip and boot checks. */
   get status(): LifeStatus {
     if (this.saved.condition === "recovering") return "recovering";
     const serving = servingOf(this.node.recovery.trust);
@@ -43,16 +43,17 @@ export class DiskStateKeeper {
     return isSettled ? "settled" : "unconfirmed";
   }
 
-  /** True if the condition `SETTLED` is durable, and so is the membership document before it. */
+  /** True if the disk is saved as settled, and no further save of the disk state is pending. */
   get isDurablySettled(): boolean {
     return this.saved.condition === SETTLED && this.documentsAwaited === 0 &&
       this.saving === null && isSame(this.wanted, this.saved);
   }
 
   /**
-   * Requests a save. A new condition is written only after the membership document, which holds the
-   * disk's age, its incomplete ranges and its fences. In the other order, a crash between the two
-   * writes could leave a disk that calls itself settled and has forgotten its fences.
+   * Requests a save of the disk state. A new condition is written only after the membership
+   * document, which holds the disk's age, its incomplete ranges and its fences. In the other order,
+   * a crash between the two writes could leave a disk that is settled but has forgotten its fences.
+   * A founder's first disk skips the document if it has no unsaved change.
    */
   save(change: Partial<DiskState>): void {
     const { wanted: earlier, node: { registry, recovery } } = this;
@@ -75,12 +76,12 @@ export class DiskStateKeeper {
     this.saveNext();
   }
 
-  /** Saves what is not saved yet, now or when the save under way has ended. */
+  /** Begins to save `wanted` if it differs from `saved`, unless another save must end first. */
   saveNext(): void {
     const { wanted } = this;
     const { incarnation, condition } = wanted;
     if (this.saving !== null || this.documentsAwaited > 0 || isSame(wanted, this.saved)) return;
-    // A node that is not a member stores nothing: this can wait until it is one.
+    // A disk that has never belonged to a member saves its incarnation with its first condition.
     if (condition === undefined) return;
     this.saving = wanted;
     this.node.out.saveDiskState({ incarnation, condition });
@@ -93,7 +94,7 @@ export class DiskStateKeeper {
     this.node.incarnation = this.saved.incarnation;
   }
 
-  /** The save has failed, and `saveNext` tries again. */
+  /** Records that a save of the disk state has failed. The next `saveNext` tries again. */
   onFailed(): void {
     this.saving = null;
   }

@@ -1,9 +1,11 @@
 /**
- * The ranges of the cluster that are in doubt: W of their disks were missing before they had been
- * copied again, so acknowledged writes may be only on those disks.
+ * Keeps the cluster's *doubts*. A doubt names ranges of which W disks were missing at the same
+ * time, so that acknowledged writes may be only on those disks. See "Ranges in doubt" in
+ * docs/design.md.
  *
- * A doubt gains ranges, its disks come back, and it ends. None of that is ever undone, so records
- * merge in any order, and a node that has missed the end cannot bring a doubt back.
+ * A doubt changes in three ways: it gains ranges, its disks come back, and it ends. No such change
+ * is ever undone. So the nodes' records of doubts merge in any order, and a node that has missed
+ * the end of a doubt cannot reopen it.
  */
 import { type Interval, isWithin } from "../ring/ownership.ts";
 import type { Position } from "../ring/position.ts";
@@ -20,8 +22,8 @@ import { fingerprintOfAll } from "../util/fingerprint.ts";
  */
 export const W_MIN = 2;
 /**
- * How many ids of ended doubts are kept, so that a lagging peer cannot reopen them. The bound
- * assumes that a disk on which a still older doubt is open has become outdated.
+ * How many ids of ended doubts are kept, so that a lagging peer cannot reopen those doubts. The
+ * limit assumes that any disk on which an even older doubt is still open has become outdated.
  */
 const ENDED_MAX = 8_192;
 
@@ -30,8 +32,8 @@ export class Doubts {
   private readonly ended: Set<string>;
   /**
    * The W that each peer last reported since this node's start, removed peers included. The list
-   * stays empty if this node's own W is at most {@link W_MIN}, as no peer can lower the threshold
-   * then.
+   * stays empty if this node's own W is at most {@link W_MIN}, because the threshold for a doubt is
+   * then at its minimum anyway.
    */
   private told: readonly (readonly [NodeId, number])[] = [];
 
@@ -51,8 +53,9 @@ export class Doubts {
   }
 
   /**
-   * The threshold for a doubt: the smallest W of this node and `nodes`, since any of them may have
-   * coordinated a write. A node that has not reported its W counts as having {@link W_MIN}.
+   * Returns the number of missing disks that raises a doubt. That is the smallest W of this node
+   * and `nodes`, since any of them may have coordinated a write, but at least {@link W_MIN}. A node
+   * that has not reported its W counts as having {@link W_MIN}.
    */
   smallestW(nodes: readonly NodeId[]): number {
     const told = new Map(this.told);
@@ -63,31 +66,33 @@ export class Doubts {
     return this.open.size > 0;
   }
 
-  /** Undefined if there never was a doubt. */
+  /**
+   * The open and ended doubts, as they are saved and sent; undefined if this node knows of none.
+   */
   get record(): DoubtRecord | undefined {
     if (this.open.size + this.ended.size === 0) return undefined;
     return { open: [...this.open.values()], ended: [...this.ended] };
   }
 
-  /** The disks that open doubts wait for. */
+  /** The disks that open doubts list as missing and that have not come back. */
   get missing(): MissingDisk[] {
     return distinct([...this.open.values()].flatMap(missingOf));
   }
 
-  /** The starts of the ring's ranges that are in doubt, sorted. */
+  /** Returns the sorted starts of the ring's ranges that are wholly or partly in doubt. */
   startsIn(ring: Ring): Position[] {
     return [...new Set([...this.open.values()].flatMap((doubt) => startsOf(doubt, ring)))]
       .toSorted();
   }
 
-  /** Whether the position is in a range that is in doubt. */
+  /** True if the position is in a range that is in doubt. */
   covers(position: Position): boolean {
     return [...this.open.values()].some((doubt) =>
       doubt.ranges.some(({ start, end }) => isWithin(position, start, end))
     );
   }
 
-  /** Whether any part of the span is in doubt. */
+  /** True if any part of the span is in a range that is in doubt. */
   overlaps({ start, end }: Span): boolean {
     const isInside = (range: Interval): boolean => range.start > start && isBelow(range.start, end);
     return this.covers(start) ||
@@ -95,12 +100,13 @@ export class Doubts {
   }
 
   /**
-   * Records that the disks in `found` were missing while `range` was copied. Returns `new` for a
-   * new doubt, `wider` if an open doubt has gained the range, and null if nothing has changed.
+   * Records that the disks in `found` were missing while `range` was copied, if they belong to at
+   * least `w` nodes. Returns `new` for a new doubt, `wider` if an open doubt has gained the range,
+   * and null if nothing has changed.
    *
-   * `finder` names one start of one node, and is part of the doubt's id. So only one node ever adds
-   * ranges to a doubt, and `merge` can take the ranges of the higher version. The id also fixes the
-   * sorted list of disks, so `merge` can match disks by their index.
+   * `finder` names one start of one node, and goes into the doubt's id. So only one node ever adds
+   * ranges to a doubt, and `merge` can take the ranges of the higher version. The sorted list of
+   * disks also goes into the id, so `merge` can match disks by their index.
    */
   raise(
     finder: string,
@@ -118,7 +124,7 @@ export class Doubts {
     return version === 0 ? "new" : "wider";
   }
 
-  /** Merges what a peer knows; true if any of it was new. */
+  /** Merges a peer's record of doubts, and returns true if anything in it was new. */
   merge({ open, ended }: DoubtRecord): boolean {
     const before = JSON.stringify(this.record);
     for (const id of ended) if (this.open.has(id) || this.ended.size < ENDED_MAX) this.end(id);
@@ -131,12 +137,14 @@ export class Doubts {
     return JSON.stringify(this.record) !== before;
   }
 
-  /** Marks the matching disks as back, and ends the doubts with fewer than W still missing. */
+  /**
+   * Marks the matching disks as back, and ends the doubts with fewer than W disks still missing.
+   */
   onBack(isBack: (disk: MissingDisk) => boolean): void {
     for (const doubt of this.open.values()) this.update(doubt, isBack);
   }
 
-  /** Ends the doubts of which all ranges are named, and returns the starts of those ranges. */
+  /** Ends each doubt whose ranges are all in `named`, and returns the starts of those ranges. */
   accept(named: ReadonlySet<Position>, ring: Ring): Position[] {
     return [...this.open.values()].flatMap((doubt) => {
       const starts = startsOf(doubt, ring);
@@ -167,7 +175,7 @@ function missingOf({ disks }: RangeDoubt): MissingDisk[] {
   return disks.filter(({ isBack }) => isBack !== true);
 }
 
-/** Counts nodes, not disks: a node is only one of a write's W replicas, whatever disks it had. */
+/** Counts the disks' nodes: a node is only one of a write's W replicas, whatever disks it had. */
 function nodesOf(disks: readonly MissingDisk[]): number {
   return new Set(disks.map(({ id }) => id)).size;
 }
@@ -185,7 +193,7 @@ function startsOf({ ranges }: RangeDoubt, ring: Ring): Position[] {
     .map(({ start }) => ring.range(ring.rangeAt(start)).start);
 }
 
-/** Neighbours are joined, so that a doubt about a ring of thousands of ranges stays small. */
+/** Adds a range and joins adjacent ones, so that a doubt about thousands of ranges stays small. */
 function withRange(ranges: readonly Interval[], { start, end }: Interval): Interval[] {
   const left = ranges.find((each) => each.end === start);
   const right = ranges.find((each) => each.start === end && each !== left);

@@ -1,14 +1,12 @@
 /**
  * Tracks two facts for each range on this disk. `copying.ts` acts on them.
  *
- * The first is which owners the range must still be copied from. One source is not enough: if n1
- * and n2 acknowledged a write and n2 lost its disk, a copy from n3 would miss the write. So n2
- * copies from every other owner, and if n1 is down, waits until n1 is back or removed.
- *
- * The second is whether the range was ever *complete* here. If n1, n2 and n3 all start on empty
- * disks, their copies from each other succeed, and yet they must not call the keys absent. So a
- * range becomes complete by a copy from a disk on which it was complete. Otherwise it is *lost*,
- * until the missing disks hand their records back or an operator accepts the loss.
+ * - The owners from which the range must still be copied. A range is copied from every other owner,
+ *   because any of them may hold the last copy of a write. See "Copying a range again" in
+ *   docs/design.md.
+ * - Whether the range was ever *complete* on this disk. A copy makes a range complete only if it
+ *   was complete on one of the sources, because empty disks that copy from each other prove
+ *   nothing. See "Lost ranges" in docs/design.md.
  */
 import type { Membership } from "../membership/membership.ts";
 import type { MembershipDocument } from "../membership/membership_state.ts";
@@ -18,29 +16,30 @@ import type { MissingDisk } from "../types/doubt.ts";
 import type { NodeId } from "../types/ids.ts";
 import { lifeOfDirectory, removedDisks } from "./lives.ts";
 
-/** In order of precedence: a copy with several reasons gets the first. */
+/** The reasons to copy a range, by precedence: if several apply, the copy gets the first. */
 const REASONS = ["refill", "new-owner", "removal", "loss"] as const;
 
-/** One range being copied from all its other owners. */
+/** The progress of copying one range from all its other owners. */
 interface Copy {
   /**
-   * Why the range is copied. With the first two reasons, the disk is not trusted for it meanwhile.
+   * Why the range is copied. With `refill` and `new-owner`, the disk is not trusted for the range
+   * until the copy ends.
    *
    * - `refill`: this disk has replaced another, or is a backup.
    * - `new-owner`: this node became an owner without a transfer, for example when one register
-   *   overrode another that its writer had not heard of. Or the range got a new owner before it was
-   *   complete here, so an earlier copy may have asked the wrong owners.
+   *   overrode another that its writer had not heard of. Or the range got a new owner during a
+   *   refill or while it was incomplete here, so an earlier copy may have asked the wrong owners.
    * - `removal`: an owner has gone without a successor, so some writes have one copy fewer.
    * - `loss`: the range was never complete here, and another owner reports that it has the range.
    */
   readonly reason: (typeof REASONS)[number];
-  /** The other owners, without removed ones. */
+  /** The range's other owners, without removed ones, including those already copied from. */
   readonly others: readonly NodeId[];
   /** The owners still to be copied from, in the order in which they are tried. */
   readonly sources: readonly NodeId[];
-  /** The disks of the owners that have gone without a successor. */
+  /** The disks of the range's owners that have left or were removed without a successor. */
   readonly removed: readonly MissingDisk[];
-  /** The missing disks that other owners have reported. They count towards a doubt. */
+  /** The missing disks that the range's other owners have reported. They count towards a doubt. */
   readonly seen: readonly MissingDisk[];
   /** True once the range was copied from a disk on which it was complete. */
   readonly hasCompleteSource: boolean;
@@ -57,21 +56,28 @@ interface Part {
 }
 
 /**
- * The progress of a refill; `done` also if there is none. In `untold` the node is still catching up
- * with the membership. A removal that is news to it may have been repaired long ago, so the removed
- * disk is not counted as missing.
+ * The stage of this node's refill.
+ *
+ * - `untold`: the node is still catching up with the membership. A removal that the node hears of
+ *   in this stage may have been repaired long ago, so the removed disk is not counted as missing.
+ * - `filling`: the node knows its ranges, and copies them.
+ * - `done`: no refill is under way.
  */
 type Stage = "untold" | "filling" | "done";
 
 type Stored = Pick<MembershipDocument, "neverComplete" | "unreplaced">;
 
 export class Holdings {
-  /** By the start of the range, in the order in which they are tried. */
+  /** The unfinished copies, by the start of their range, in the order in which they are tried. */
   readonly copies = new Map<Position, Copy>();
-  /** The starts of ranges that this node owns or has copied, and that were never complete here. */
+  /**
+   * The starts of the ranges that were never complete on this disk. The set covers the ranges that
+   * this node owns, and those that it has copied in order to become an owner. The set is saved as
+   * `neverComplete` in the membership document.
+   */
   private incomplete: Set<Position>;
 
-  /** `isComplete` decides for a disk with no `neverComplete` list: it has all ranges, or none. */
+  /** `isComplete` says whether the ranges are complete on a disk with no `neverComplete` list. */
   constructor(
     private readonly membership: Membership,
     private readonly self: NodeId,
@@ -79,8 +85,8 @@ export class Holdings {
     isComplete: boolean,
   ) {
     this.incomplete = new Set(neverComplete ?? (isComplete ? [] : this.owned));
-    // Resume the copies after a removal. Their ranges need not be stored: an owner lacks a
-    // successor only if every member owns every range, so all ranges are affected.
+    // Resume the `removal` copies that a restart has interrupted. Their ranges need not be stored:
+    // an owner lacks a successor only if every member owns every range, so all ranges are affected.
     if (unreplaced.length === 0) return;
     for (const start of this.owned) this.begin(start, "removal", { removed: unreplaced });
   }
@@ -90,7 +96,7 @@ export class Holdings {
     return ring.rangesOf(this.self).map((range) => ring.range(range).start);
   }
 
-  /** The other owners of the range, without removed ones. */
+  /** Returns the other owners of the range that begins at `start`, without removed ones. */
   othersAt(start: Position): NodeId[] {
     const { membership, self } = this;
     return membership.ring.primaries(membership.ring.rangeAt(start))
@@ -115,7 +121,9 @@ export class Holdings {
     else this.incomplete.add(start);
   }
 
-  /** Marks all owned ranges as never complete: the disk was mistaken for a founder's first. */
+  /**
+   * Marks all owned ranges as never complete, for a disk that was mistaken for a founder's first.
+   */
   forget(): void {
     this.incomplete = new Set(this.owned);
   }
@@ -132,8 +140,8 @@ export class Holdings {
   }
 
   /**
-   * Begins to copy all owned ranges. `missingWith` gives the missing disks that an owner reported
-   * when it copied from this disk: see `Copying.copiers`.
+   * Begins to copy all owned ranges. `missingWith` returns the missing disks that an owner reported
+   * when it copied from this disk (`Copying.copiers`).
    */
   refill(missingWith: (owner: NodeId) => readonly MissingDisk[]): void {
     this.membership.forgetFilled();
@@ -152,7 +160,7 @@ export class Holdings {
     this.copies.set(start, { ...fresh, ...known, others: fresh.sources, reason });
   }
 
-  /** Everything that the owner held of the range is on this disk. */
+  /** Records that the range was copied from `owner`, which reported the missing disks `seen`. */
   onMerged(
     start: Position,
     owner: NodeId,
@@ -161,9 +169,10 @@ export class Holdings {
   ): void {
     const copy = this.copies.get(start);
     if (copy === undefined) return;
-    // A refill marks the range complete at once, because the source may lose its own disk before
-    // the refill ends, and then needs a complete disk to copy from. That is safe for reads, which
-    // `isFilling` still blocks. A `loss` copy has no such block, and must wait for `end`.
+    // A refill marks the range complete after the first complete source. That source may lose its
+    // own disk before the refill ends, and then needs a complete disk to copy from. The early mark
+    // is safe, because `isFilling` still blocks reads. Nothing blocks reads during a `loss` copy,
+    // so such a copy marks the range only in `end`.
     if (isComplete && copy.reason === "refill") this.setComplete(start, true);
     this.copies.set(start, {
       ...copy,
@@ -173,7 +182,9 @@ export class Holdings {
     });
   }
 
-  /** Copying from the owner has failed: other ranges and other owners are tried first. */
+  /**
+   * Records that a copy from `owner` has failed, so that other ranges and owners are tried first.
+   */
   onFailed(start: Position, owner: NodeId): void {
     const copy = this.copies.get(start);
     if (copy === undefined || !copy.sources.includes(owner)) return;
@@ -182,16 +193,17 @@ export class Holdings {
     this.copies.set(start, { ...copy, sources: [...others, owner] });
   }
 
-  /** Ends a copy that has no source left. */
+  /** Ends the range's copy. The range becomes complete if it was complete on any source. */
   end(start: Position): void {
     if (this.copies.get(start)?.hasCompleteSource === true) this.setComplete(start, true);
     this.copies.delete(start);
   }
 
   /**
-   * Carries the state over to a new ring, in which ranges may be split, joined or owned by others.
-   * A new range inherits from the old ranges that it overlaps: it is incomplete if any part was, or
-   * if this node got any part without a transfer.
+   * Carries the copies and the incomplete ranges over to a new ring, in which ranges may be split,
+   * joined or owned by other nodes. A new range inherits from the old ranges that it overlaps. It
+   * is incomplete if this node got any part without a transfer, or if any part was incomplete and
+   * this node has not just given that part up.
    */
   onRing(before: Ring, after: Ring, stage: Stage): void {
     const { membership, self, incomplete } = this;
@@ -214,7 +226,7 @@ export class Holdings {
     }
   }
 
-  /** Begins the copy that a range with these parts needs, if any. */
+  /** Begins or continues the copy that an owned range of the new ring needs, if it needs any. */
   private copyAfter(
     parts: readonly Part[],
     start: Position,
@@ -223,12 +235,14 @@ export class Holdings {
   ): void {
     const { membership, self } = this;
     const isFilling = stage !== "done";
-    // An owner that leaves may fail to hand its copies over. So the others copy as after a removal.
+    // An owner that leaves without a successor may fail to hand its records over. So the remaining
+    // owners copy the range from each other, as they do after a removal.
     const diskOf = (id: NodeId): MissingDisk =>
       removedDisks(membership, [id])[0] ??
         { id, ...lifeOfDirectory(membership.entry(id)?.member.dataId) };
-    // A node that has just received the range copies it too, if the same register also drops
-    // another owner without a successor.
+    // If a part has fewer owners than before, some owner has gone without a successor, and the
+    // remaining owners copy the range. That includes a node that has just received it by a
+    // transfer.
     const removedFrom = ({ had, isUncopied, copy }: Part): MissingDisk[] => [
       ...copy?.removed ?? [],
       ...!isUncopied && had.length > owners.length
@@ -247,13 +261,14 @@ export class Holdings {
     const reason = REASONS
       .find((each) => parts.some((part) => part.copy?.reason === each || needs[each](part)));
     if (reason === undefined) return;
-    // A new owner may hold more than the one before it, so only an unchanged range keeps its
-    // progress.
+    // A copy keeps its progress only if the range and its owners are unchanged, because a new owner
+    // may hold writes that its predecessor lacked.
     const [{ had, copy }] = parts as [Part];
-    // Equal lists of owners are not enough:
-    // 1. n1 refills. n2 is removed, so n1 drops it as a source and counts its disk as missing.
+    // The range counts as unchanged only if the copy also knows all present owners. Equal lists of
+    // owners are not enough:
+    // 1. n1 refills. n2 is removed, so n1 drops n2 as a source and counts its disk as missing.
     // 2. n2 is admitted again on an empty disk before the range has moved.
-    // 3. n2 no longer counts as removed. Unless n1 asks n2 again, n1 overlooks that missing disk.
+    // 3. n2 no longer counts as removed. Unless n1 asks n2 again, n1 overlooks n2's missing disk.
     const isSame = had.join() === owners.join() &&
       this.othersAt(start).every((id) => copy?.others.includes(id));
     const kept = parts.length === 1 && isSame ? copy : undefined;

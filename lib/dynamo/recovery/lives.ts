@@ -3,16 +3,15 @@
  *
  * A backup looks complete to the node that starts on it, so the evidence must come from peers. Each
  * peer stores the last *life* that it has heard of: the node's directory id, incarnation, boot
- * number and count of changes. After a start, the node compares those memories with its disk.
+ * number and count of changes. After a start, the node compares those lives with its disk.
  *
- * Suppose that n1 is backed up in incarnation 4, after 100 changes, and is later started from that
- * backup, in incarnation 5:
+ * Suppose that n1 is backed up in incarnation 4, after 100 changes. Later n1 starts on that backup,
+ * in incarnation 5. What exposes the backup depends on what n1 did in between:
  *
- * 1. If n1 had only gone on writing, n2 remembers incarnation 4 with, say, 130 changes. The count
- *    exposes the backup.
- * 2. If n1 had restarted twice, n2 remembers incarnation 6. The incarnation exposes the backup.
- * 3. If n1 had restarted once, n2 remembers incarnation 5, which could be the present start. The
- *    random boot number shows that it was another one.
+ * - If n1 only went on writing, n2 remembers incarnation 4 with more changes, such as 130.
+ * - If n1 restarted twice, n2 remembers incarnation 6, which the disk has never had.
+ * - If n1 restarted once, n2 remembers incarnation 5, which could be the present start. The random
+ *   boot number shows that it was another start.
  *
  * A backup goes undetected if no peer has heard of anything that happened after it was taken.
  */
@@ -22,77 +21,79 @@ import type { Guarding } from "../types/guards.ts";
 import type { NodeId } from "../types/ids.ts";
 import { type Life, type LifeStatus, type PeerLife, UNKNOWN_DIRECTORY } from "../types/life.ts";
 
-/** What a peer's memory of a life says about a disk. */
+/** What a life that a peer remembers of a node says about the disk that the node has started on. */
 type Verdict =
-  /** The disk is older than what is remembered. */
+  /** The disk is older than the life that the peer remembers. */
   | "older"
   /** The peer remembers this directory, and no start or change that the disk lacks. */
   | "same"
-  /** The memory is of this very boot, and says nothing about earlier ones. */
+  /** The peer remembers the node's present boot, which says nothing about earlier boots. */
   | "current"
-  /** The memory is of an earlier directory, and says nothing about this one. */
+  /** The peer remembers an earlier directory of the node, which says nothing about this disk. */
   | "unrelated";
 
-/** What a peer's memory of this node says of the disk that it has started on. */
+/** Compares a life that a peer remembers of this node with the disk that the node started on. */
 export function verdictOf(remembered: Life, boot: Boot): Verdict {
   const { dataId, bootNumber, writes, previous } = boot;
   const isSameDirectory = remembered.dataId === dataId;
   if (isSameDirectory && remembered.bootNumber === bootNumber) return "current";
   if (isSameDirectory && remembered.writes > writes) return "older";
-  // The disk records no earlier start. If the peer knows one of this directory, the disk lost it.
+  // The disk records no earlier start. If the peer remembers an earlier start on this directory,
+  // the disk must be a copy from before that start.
   if (previous === undefined) return isSameDirectory ? "older" : "unrelated";
   const isPrevious = isSameDirectory && remembered.bootNumber === previous.bootNumber;
   if (isPrevious) return "same";
-  // The remembered start is neither this one nor the disk's previous one. Unless it came before
-  // both, the node has run without this disk, from a copy of it or from another directory.
+  // The remembered start is neither the present one nor the disk's previous one. Unless it came
+  // before the previous one, the node has run without this disk, on a copy or another directory.
   if (remembered.incarnation >= previous.incarnation) return "older";
   return isSameDirectory ? "same" : "unrelated";
 }
 
 /**
- * True if `life` is later than `known`. Incarnation 0 means that only the directory of `known` is
- * known. Such a life cannot be ordered, so a life of any other directory counts as later.
+ * True if `life` is later than `known`, by incarnation and then by count of changes. If `known` has
+ * incarnation 0, it is a placeholder that cannot be ordered (`lifeOfDirectory`), and a life of any
+ * other directory counts as later.
  */
 export function isLater(life: Life, known: Life): boolean {
   const order = life.incarnation - known.incarnation || life.writes - known.writes;
   return order > 0 || (known.incarnation === 0 && life.dataId !== known.dataId);
 }
 
-/** A placeholder for the last life of a directory when at most the directory's id is known. */
+/** Returns a placeholder for the last life of a directory of which at most the id is known. */
 export function lifeOfDirectory(dataId = UNKNOWN_DIRECTORY): Life {
   return { dataId, incarnation: 0, bootNumber: 0, writes: 0 };
 }
 
-/** The last disk of each removed node among `nodes`. */
+/** Returns the last disk of each removed node among `nodes`, with a placeholder for its life. */
 export function removedDisks(membership: Membership, nodes: readonly NodeId[]): PeerLife[] {
   return nodes.filter((id) => membership.isGone(id))
     .map((id) => ({ id, ...lifeOfDirectory(membership.entry(id)?.removedData?.at(-1)) }));
 }
 
 /**
- * Far above any real number of starts, and low enough to be raised many times and to be packed with
- * a boot's number into a safe integer.
+ * The highest incarnation that a message may carry. The limit is far above any real number of
+ * starts, and low enough that an incarnation and a boot number fit into one safe integer.
  */
 export const INCARNATION_MAX = 33_554_432;
 
 /**
- * The gap that a node leaves above the incarnation that peers remember of another directory. The
+ * The gap that a node leaves above an incarnation that a peer remembers of another directory. The
  * peers that answer may not know of that directory's last starts. Without the gap:
  *
  * 1. n1 reaches incarnation 7 on directory A. n3 knows that, but n2 has only heard of 5.
- * 2. n1 starts on directory B while n3 is down. It hears of 5 from n2, and takes 6.
- * 3. n1 restarts, and n3 reports incarnation 7. B looks older than A, although it is newer.
+ * 2. n1 starts on directory B while n3 is down. n1 hears of 5 from n2, and takes incarnation 6.
+ * 3. n1 restarts, and n3 reports incarnation 7. B looks older than A, although B is newer.
  *
- * If even more starts went unheard, a returning volume can be taken for a backup. An operator may
- * then have to end a doubt with `admin accept-loss`.
+ * If more starts went unheard than the gap covers, a returning volume can be taken for a backup. An
+ * operator may then have to end a doubt with `admin accept-loss`.
  */
 export const STARTS_UNHEARD_MAX = 100;
 
 const WITNESSES_MAX = 16;
 
 /**
- * The peers that are told of a node's life where there is no gossip: the next {@link WITNESSES_MAX}
- * by id.
+ * Returns the peers to which a node reports its life if gossip is off: up to {@link WITNESSES_MAX}
+ * peers that follow the node in the order of ids, wrapping around.
  */
 export function witnessesOf(
   { peers, self }: { readonly peers: readonly NodeId[]; readonly self: NodeId },
@@ -102,17 +103,21 @@ export function witnessesOf(
   return [...sorted.slice(place + 1), ...sorted.slice(0, place)].slice(0, WITNESSES_MAX);
 }
 
-/** A life whose counts rise in place, with every heartbeat. Only copies of it are handed out. */
+/** A peer's life that `PeerLives` updates in place as heartbeats arrive. Callers get copies. */
 type KeptLife = { -readonly [Name in keyof Life]: Life[Name] };
 
-/** The last lives of peers that this node has heard of. A small part of its durable state. */
+/** The last known life of each peer. The lives are saved with the membership document. */
 export class PeerLives {
   private readonly lives = new Map<NodeId, KeptLife>();
-  /** The life before the one in `lives`, in memory only: see {@link toTell}. */
+  /** Each peer's life before the one in `lives`, for {@link toTell}. Kept only in memory. */
   private readonly earlier = new Map<NodeId, Life>();
-  /** True if a peer's new start or incarnation is unsaved. That must be saved at once. */
+  /**
+   * True if a peer's new start or higher incarnation is unsaved. Such a change is saved at once.
+   */
   isChanged = false;
-  /** True if a peer's higher count of changes is unsaved. That can wait for a periodic save. */
+  /**
+   * True if a peer's higher count of changes is unsaved. The count can wait for a periodic save.
+   */
   isBehind = false;
 
   constructor(private readonly out: Guarding, remembered: readonly PeerLife[] = []) {
@@ -125,9 +130,9 @@ export class PeerLives {
   }
 
   /**
-   * The life to report to a node that asks what is remembered of it. Gossip may have brought the
-   * node's present life before its question arrived. That life cannot expose a backup, so the one
-   * before it is reported instead, if known.
+   * Returns the life to report to node `id`, whose boot check asks what is remembered of it. Gossip
+   * may have brought that node's present life before the check arrived. The present life cannot
+   * expose a backup, so the life before it is returned instead, if known.
    */
   toTell(id: NodeId, { bootNumber }: Life): Life | null {
     const last = this.of(id);
@@ -135,11 +140,12 @@ export class PeerLives {
   }
 
   /**
-   * Records a life that a node has reported. Returns true if it is recorded as a new start.
+   * Records a life that a peer has reported, and returns true if it is recorded as a new start.
    *
-   * A new life is ignored while it is unconfirmed. Its disk may be a backup, and recording the life
-   * would overwrite the only evidence of that. Or the cluster may since have rejected its
-   * directory, and the life would hide that of the node's real disk.
+   * A new start is ignored unless its incarnation is higher than the known one. It is also ignored
+   * while its status is `unconfirmed`, for two reasons. The peer's disk may be a backup, and the
+   * new life would overwrite the only evidence of that. Or the cluster may since have rejected the
+   * life's directory, and the life would hide that of the peer's real disk.
    */
   note(id: NodeId, life: Life, status: LifeStatus): boolean {
     const known = this.lives.get(id);
@@ -168,7 +174,7 @@ export class PeerLives {
     }
   }
 
-  /** The lives of these nodes, for a save that begins now. */
+  /** Returns the known lives of `nodes` for a save, and clears `isChanged` and `isBehind`. */
   listToSave(nodes: readonly NodeId[]): PeerLife[] {
     this.isChanged = this.isBehind = false;
     return nodes.filter((id) => this.lives.has(id)).map((id) => {

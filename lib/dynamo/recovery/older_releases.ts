@@ -2,8 +2,8 @@
  * Interprets the stores of releases up to 0.3.0, which lack some of the fields that recovery uses.
  *
  * A downgrade needs no code here. Those releases read `condition`, `neverComplete` and `blank` as
- * this one writes them, and ignore the other fields. Their nodes report no missing disks, so doubts
- * arise only between upgraded nodes.
+ * this release writes them, and ignore the other fields. Their nodes report no missing disks, so
+ * doubts arise only between upgraded nodes.
  */
 import { type Boot, SETTLED } from "../types/boot.ts";
 
@@ -12,8 +12,8 @@ export type OlderFields = {
 };
 
 /**
- * True if the disk has ever been settled. That decides for a store with no `neverComplete` list: all
- * ranges of such a disk are complete, and no range of any other disk is.
+ * True if the disk is saved as settled, or an older release recorded that it once was. If such a
+ * disk has no `neverComplete` list, all ranges are complete on it.
  */
 export function wasEverSettled(
   { condition, wasWhole }: OlderFields,
@@ -26,7 +26,7 @@ export function isUnregistered({ refilled }: OlderFields): boolean {
   return refilled === true;
 }
 
-/** Whether the store's earlier starts were under a release whose lives no peer remembers. */
+/** True if the store was migrated from a release whose starts no peer remembers. */
 export function isUnremembered({ migrated }: OlderFields): boolean {
   return migrated === true;
 }

@@ -37,7 +37,7 @@ import {
   type TrustEvent,
 } from "./trust.ts";
 
-/** What a start finds on the disk. */
+/** What recovery reads from the node's disk and options when the node starts. */
 type Found =
   & Pick<Boot, "self" | "dataId" | "restored">
   & OlderFields
@@ -47,16 +47,23 @@ export class Recovery {
   readonly holdings: Holdings;
   readonly doubts: Doubts;
   readonly rollCall = new RollCall();
-  /** The peers that have stored this node's present membership entry: see `registration.ts`. */
+  /** The peers known to have stored this node's present `epochsFrom`: see `registration.ts`. */
   readonly entryHolders = new Set<NodeId>();
   /**
-   * When a missing disk last came back. That disk may lack writes which other missing disks have,
-   * so the eras stand still for another `tombstoneGraceMs`, in which those can return too. The time
-   * is also set when a settled directory turns out not to be the node's, so that the right one can
-   * return.
+   * The time from which this node holds the eras back for `tombstoneGraceMs`, so that missing disks
+   * can return before they become outdated. The time is saved, and is set in three cases:
+   *
+   * - This disk was missing, and has handed its records back. Other missing disks may have writes
+   *   that this disk lacks.
+   * - A lost range has been copied from an owner on which it is complete.
+   * - The node started on a settled directory that turns out not to be its latest. An operator may
+   *   yet mount the right volume.
    */
   returnedAt: Micros | undefined;
-  /** See `MembershipDocument`. */
+  /**
+   * The name of a restore whose era this disk has taken, while other snapshots may still lack that
+   * era. The name is saved, so that the node goes on waiting after a restart (`restore.ts`).
+   */
   unfinishedRestore: string | undefined;
   private current: Trust;
   private readonly config: ClusterConfig;
@@ -86,7 +93,7 @@ export class Recovery {
     return this.current;
   }
 
-  /** The only way in which the trust changes. */
+  /** Applies an event to the trust state machine, and returns the effects to carry out. */
   apply(event: TrustEvent): readonly TrustEffect[] {
     const [trust, ...effects] = next(this.current, event);
     this.current = trust;
@@ -101,7 +108,7 @@ export class Recovery {
     for (const peer of this.entryHolders) if (!peers.includes(peer)) this.entryHolders.delete(peer);
   }
 
-  /** True if clients may ask: every peer has had its time to answer, or there was no need to. */
+  /** True unless clients must still wait for the answers to this node's roll call. */
   get isReady(): boolean {
     return this.rollCall.state !== "blocking";
   }
@@ -118,14 +125,17 @@ export class Recovery {
     return this.current.state === "restoring" ? awaitedRestore(restored, membership) : null;
   }
 
-  /** True if the disk may be of another timeline than the peers', so views must not be mixed. */
+  /**
+   * True if this disk may be on another timeline than its peers: the node waits for a restore, or a
+   * restore has abandoned the disk. The usual exchange of membership views stops meanwhile.
+   */
   get isApart(): boolean {
     return this.current.state === "restoring" || this.current.state === "abandoned";
   }
 
   /**
-   * Why the node serves nothing, if it waits for a restore or its disk seems outdated; otherwise
-   * null.
+   * A message that says why the node serves nothing: it waits for a restore, or its disk is
+   * suspect, abandoned or outdated. Null in all other states.
    */
   get suspicion(): string | null {
     return "reason" in this.current ? this.current.reason : null;
@@ -135,29 +145,33 @@ export class Recovery {
     return knowsItsRanges(servingOf(this.current));
   }
 
-  /** True if the node may have forgotten epochs that it began, and so must begin no new one. */
+  /** True if the node may have forgotten epochs that it began, and so must begin no new epoch. */
   get isUnregistered(): boolean {
     const { state } = servingOf(this.current);
     return state === "replaced" || state === "registering";
   }
 
   /**
-   * True if the disk is trusted for reads of the range that starts there. While the node has a
-   * `suspicion`, this describes the state that it would resume: `Removal.isOut` turns all reads away.
+   * True if the disk is trusted for reads of the range that begins at `start`. While the node has a
+   * `suspicion`, the result is for the state that the node would resume. That is safe, because the
+   * node then refuses all reads (`Removal.isOut`).
    */
   isTrustedAt(start: Position): boolean {
     return isTrusted(servingOf(this.current)) && !this.holdings.isFilling(start);
   }
 
-  /** True if no peer could be reached to confirm the disk, which may then serve R = 1 reads. */
+  /**
+   * True if no peer has answered the roll call in time, and the disk is not being filled with the
+   * range. The unconfirmed disk may then serve R = 1 reads (`requests/disk_limits.ts`).
+   */
   mayAnswerAlone(start: Position): boolean {
     return this.current.state === "alone" && !this.holdings.isFilling(start);
   }
 
   /**
    * The nodes that recovery waits for, sorted. While the disk is not trusted, these are the peers
-   * that have not answered the roll call. After that, they are the owners that ranges must still be
-   * copied from.
+   * that have not answered the roll call. Once the disk is trusted, they are the owners from which
+   * ranges must still be copied.
    */
   get waitingFor(): NodeId[] {
     const { rollCall, holdings, membership: { peers } } = this;
@@ -165,7 +179,7 @@ export class Recovery {
     return [...new Set([...holdings.copies.values()].flatMap(({ sources }) => sources))].toSorted();
   }
 
-  /** Whether the disk may be an outdated backup, and some peer could still say so. */
+  /** True if the disk may be an outdated backup, and a peer's answer could still reveal that. */
   private get isAgeOpen(): boolean {
     const { config, membership, rollCall } = this;
     return this.current.age === "used" && rollCall.state !== "closed" &&
@@ -182,13 +196,15 @@ export class Recovery {
 
   /**
    * True if node `id` must not see this disk's records yet. An outdated disk may hold values whose
-   * tombstones were reaped, so each peer must report its era first. One answer is not enough:
+   * tombstones were reaped, so a peer must first report its era in the roll call. That peer's own
+   * answer is not enough:
    *
    * 1. n1 starts on a backup from era 3, while n3 is in era 9.
-   * 2. n2 has lost its disk, and its era with it. It answers first, and has no objection.
-   * 3. If n2 could copy from n1 at once, it would take in deleted values before n3 exposes n1.
+   * 2. n2 has lost its disk, and its era with it. n2 answers first, and has no objection.
+   * 3. If n2 could copy from n1 at once, n2 would take in deleted values before n3 exposes n1.
    *
-   * So nobody sees the records until all peers have had their time to answer.
+   * So the records are also withheld from all nodes while clients wait for the roll call, and until
+   * at least one node has answered.
    */
   withholdsFrom(id: NodeId): boolean {
     const { rollCall, membership: { peers } } = this;
@@ -197,8 +213,9 @@ export class Recovery {
   }
 
   /**
-   * True if this node must neither raise nor confirm an era. A missing disk may have the only
-   * copies of some writes, and two eras later that disk would be rejected as outdated.
+   * True if this node must neither raise nor confirm an era, because a missing disk may still
+   * return. That disk may have the only copies of some writes, and two eras later it would be
+   * rejected as outdated.
    */
   holdsErasBack(now: Micros): boolean {
     const { doubts, holdings, returnedAt = -Infinity, config } = this;
@@ -207,15 +224,15 @@ export class Recovery {
   }
 
   /**
-   * The missing disks that this node *makes up for* in the range: those whose loss is the reason
-   * for its unfinished copy. They are its own earlier disks, and those of owners that were removed
-   * without a successor.
+   * Returns the missing disks that this node *makes up for* in the range: the disks whose loss is
+   * the reason for the range's unfinished copy. They are this node's own earlier disks, and those
+   * of owners that were removed without a successor.
    */
   makesUpFor(start: Position): readonly MissingDisk[] {
     const { self: id, dataId } = this.boot;
     const serving = servingOf(this.current);
     const copy = this.holdings.copies.get(start);
-    // A node that merely leaves still has its disk, so that one counts for no doubt.
+    // An owner that has left still has its disk, so that disk does not count as missing.
     const removed = (copy?.removed ?? []).filter((disk) =>
       this.membership.isGone(disk.id) ||
       this.membership.entry(disk.id)?.member.dataId !== disk.dataId
@@ -223,8 +240,9 @@ export class Recovery {
     if (copy?.reason !== "refill" || !isFilling(serving) || serving.replaced === null) {
       return removed;
     }
-    // A node can lose a second disk during a refill. If n1 lost A, and then B before B was filled,
-    // peers remember B while the membership still names A. Both may hold writes, so both count.
+    // A node can lose a second disk during a refill. If n1 lost disk A, and then disk B before B
+    // was refilled, peers remember B while the membership still names A. Both disks may hold
+    // writes, so both count as missing.
     const registered = this.membership.entry(id)?.member.dataId ?? dataId;
     const isEarlier = registered !== dataId && registered !== serving.replaced.dataId;
     const own = [serving.replaced, ...isEarlier ? [lifeOfDirectory(registered)] : []];
@@ -233,8 +251,9 @@ export class Recovery {
 
   /**
    * True if the node was admitted with this disk and has no range to refill, so that its earlier
-   * disk need not be saved as missing. This happens to a founder that has left or was removed: on
-   * an empty disk it first knows only the initial configuration, and takes its disk for replaced.
+   * disk need not be saved as missing. This happens to a founder that has left or was removed, and
+   * starts on an empty disk. At first that node knows only the initial configuration, which names
+   * its old directory, so it concludes that its disk was replaced.
    */
   private get isAdmittedAnew(): boolean {
     const { boot: { self, dataId }, holdings, membership } = this;
@@ -242,15 +261,18 @@ export class Recovery {
       this.knowsItsRanges && !holdings.hasCopyFor("refill");
   }
 
-  /** This part of the membership document. It is durable together with the ring. */
+  /**
+   * Returns recovery's fields of the membership document, which are saved together with the ring.
+   */
   document(): Partial<MembershipDocument> {
     const { current: { age, olderThan }, doubts: { record }, holdings, returnedAt } = this;
     const { unfinishedRestore } = this;
     const serving = servingOf(this.current);
     const replaced = isFilling(serving) && !this.isAdmittedAnew ? serving.replaced : null;
     return {
-      // A `first` disk saves no `neverComplete` list. The list's absence tells the next start that
-      // only the configuration vouches for the disk: see `isCalledFirst`.
+      // A founder's first disk saves no `neverComplete` list while it lacks nothing. The missing
+      // list tells the next start that only the configuration vouches for the disk
+      // (`isCalledFirst`).
       ...(age === "first" && holdings.isAllComplete && holdings.copies.size === 0
         ? {}
         : holdings.document()),
@@ -265,8 +287,9 @@ export class Recovery {
 }
 
 /**
- * True if the initial configuration is the only evidence that this is a founder's first disk. A
- * configuration written by hand names no directories, and so matches any disk.
+ * True if the initial configuration says that this is a founder's first disk, and the disk has
+ * saved nothing about its own completeness. A configuration written by hand names no directories,
+ * and so matches any disk.
  */
 function isCalledFirst(boot: Found, { members }: InitialClusterConfig, known: Membership): boolean {
   const { self, dataId, membership: stored } = boot;
@@ -277,11 +300,12 @@ function isCalledFirst(boot: Found, { members }: InitialClusterConfig, known: Me
 
 function trustAtStart(boot: Found, membership: Membership, isFirst: boolean): Trust {
   const { self, dataId, condition, previous, membership: stored } = boot;
-  // A member's disk may also have been copied during its first start, before it had a condition.
+  // A member's disk counts as used even without a condition, because it may be a backup that was
+  // taken during the member's first start, before any condition was saved.
   const wasUsed = (condition !== undefined || membership.isActive(self)) &&
     (previous !== undefined || isUnremembered(boot));
-  // A stored document does not prove that the disk knows the era: the host may have stored a peer's
-  // view before the node's first step. Such a document has no `neverComplete` list.
+  // A stored membership document does not prove that the disk knows the era: the host may have
+  // stored a peer's view before the node's first step. Such a document has no `neverComplete` list.
   const isUndated = stored?.neverComplete === undefined && membership.era === 0;
   const isBlank = stored?.blank === true || (isUndated && !isFirst && !wasEverSettled(boot));
   const age: Age = isBlank ? "blank" : wasUsed ? "used" : isFirst ? "first" : "new";

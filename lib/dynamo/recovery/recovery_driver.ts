@@ -1,9 +1,11 @@
 /**
- * Turns peers' answers and disk results into events for `trust.ts`, and carries out its effects.
+ * Turns peers' answers and disk results into events for the state machine in `trust.ts`, and
+ * carries out that machine's effects.
  *
  * Most events are lasting facts, such as "the other owners have answered", and can become true
- * before the state machine is ready for them. So `advance` offers them again after every change, and
- * the machine ignores those that its state does not wait for. A tick retries what has failed.
+ * before the state machine is ready for them. So `advance` offers these events again after every
+ * change, and the machine ignores those that its state does not wait for. A periodic tick retries
+ * the calls and saves that have failed.
  */
 import type { GossipDriver } from "../gossip/gossip_driver.ts";
 import type { MembershipActs } from "../membership/membership_acts.ts";
@@ -46,6 +48,7 @@ export class RecoveryDriver {
   private readonly checks: BootChecks;
   private readonly evidence: DiskEvidence;
   private readonly lostFences: LostFences;
+  /** The digest of the last saved membership. Without gossip, peers are told when it changes. */
   private toldDigest: string;
   private isTicking = false;
 
@@ -68,7 +71,6 @@ export class RecoveryDriver {
     gossipDriver.onOwnLife = this;
   }
 
-  /** For `/status`. */
   get state(): RecoveryState {
     return recoveryStateOf(this.node, this.restore, this.copying);
   }
@@ -105,7 +107,8 @@ export class RecoveryDriver {
       case "report":
         return out.emit({ type: "caught-up" });
       case "inquire":
-        // Saved so that the disk serves no R = 1 reads if the node restarts with no peer in reach.
+        // The disk is saved as `recovering`, so that it serves no R = 1 reads if the node restarts
+        // and reaches no peer.
         if (node.isMember) this.disk.save({ condition: "recovering" });
         this.age.inquire();
         this.checks.ask(node.peers);
@@ -136,7 +139,8 @@ export class RecoveryDriver {
   private announce(): void {
     const { node, disk } = this;
     this.gossipDriver.describe(disk.life, disk.status);
-    // At a directory's first start there is nothing to remember yet.
+    // No boot checks are sent while the roll call is `idle`. A new disk has nothing for peers to
+    // remember yet, and a used disk will report its life in the roll call.
     if (node.recovery.rollCall.state !== "idle") this.tellWithoutGossip(witnessesOf(node));
   }
 
@@ -158,7 +162,7 @@ export class RecoveryDriver {
     this.wake();
   }
 
-  /** Gossip or an inquiry has brought what a peer remembers of this node. */
+  /** Compares this disk with a life that a peer remembers of this node, and acts on the result. */
   judge(remembered: Life): void {
     this.evidence.assess(remembered);
     this.advance();
@@ -166,7 +170,10 @@ export class RecoveryDriver {
 
   // Boot checks -----------------------------------------------------------------------------------
 
-  /** A peer that calls or answers can be asked, and may be the only one to know of a later disk. */
+  /**
+   * Sends a boot check to a peer that has just called or replied, if the roll call still lacks its
+   * answer. That peer is reachable, and may be the only one that knows of a later disk.
+   */
   onContact(peer: NodeId): void {
     const { peers, recovery: { rollCall } } = this.node;
     if (rollCall.isUnderWay && !rollCall.hasHeard(peer) && peers.includes(peer)) {
@@ -180,7 +187,9 @@ export class RecoveryDriver {
     this.wake();
   }
 
-  /** `reply` is null if the call has failed, which says nothing about the disk. */
+  /**
+   * Ends a boot check. `reply` is null if the call has failed, which says nothing about the disk.
+   */
   onReply(check: BootCheck, reply: PeerReply | null): void {
     const answer = reply?.status === "boot" ? reply : null;
     this.checks.end(check, answer);
@@ -200,14 +209,15 @@ export class RecoveryDriver {
     if (isMember) {
       rollCall.noteMember(peer);
       doubts.onPeerW(peer, answer.w);
-      // Only a member that is not blank knows the cluster's era. Former members stop adopting it.
+      // Only a member whose disk is not `blank` knows the cluster's era. A former member does not,
+      // because it has stopped adopting new eras.
       if (answer.blank !== true) this.on({ kind: "dated" });
     }
     onCompared(node, peer, toldEpoch, answer.membership?.parts ?? []);
     this.checks.noteLife(peer, answer.life, answer.lifeStatus);
     const remembers = answer.remembered !== null && this.evidence.assess(answer.remembered);
-    // Without gossip few peers remember the disk, and after a migration none does. Waiting for one
-    // of them could block reads for long, so any member's answer is enough.
+    // Without gossip, few peers remember this disk, and after a migration none does. Waiting for
+    // such a peer could block reads for long, so in both cases any member's answer is enough.
     const isEnough = isMember && (config.gossipIntervalMs === 0 || isUnremembered(boot));
     this.on({ kind: remembers || isEnough ? "remembered" : "answered" });
     this.learnDoubts(peer, answer.doubts);
@@ -218,7 +228,8 @@ export class RecoveryDriver {
     const { boot, membership, registry, recovery: { doubts } } = this.node;
     if (record === undefined || !membership.isActive(peer) || !this.copying.learn(record)) return;
     registry.save();
-    // A doubt may name a later life of this directory, which no peer remembers any more.
+    // A doubt may name a later life of this node's directory, which no peer remembers any more.
+    // Such a life exposes this disk as a backup.
     for (const disk of doubts.missing) {
       if (disk.id === boot.self && disk.dataId === boot.dataId) this.evidence.assess(disk);
     }
@@ -226,14 +237,19 @@ export class RecoveryDriver {
 
   // Ends of copies and saves ----------------------------------------------------------------------
 
-  /** Ends a copy from one owner. A failed copy waits for the next tick, to avoid a busy loop. */
+  /**
+   * Handles the end of a copy from one owner; `isMerged` is false if the copy has failed. A failed
+   * copy is not retried at once, which would be a busy loop, but by the next tick at the latest.
+   */
   onCopied(transfer: RangeTransfer, owner: NodeId, isMerged: boolean): void {
     if (!isMerged) return this.node.recovery.holdings.onFailed(transfer.start, owner);
     this.copying.onMerged(transfer, owner);
     this.advance();
   }
 
-  /** The state of the disk has become durable. */
+  /**
+   * Handles the end of a save of the disk's incarnation and condition, and announces the result.
+   */
   onSaved(): void {
     this.disk.onSaved();
     this.announce();
@@ -241,16 +257,16 @@ export class RecoveryDriver {
     this.advance();
   }
 
-  /** The next tick repeats the save. */
+  /** Handles a failed save of the disk's incarnation and condition. The next tick saves again. */
   onSaveFailed(): void {
     this.disk.onFailed();
     this.wake(true);
   }
 
-  /** A view of the membership has become durable. */
+  /** Sends the boot checks that had to wait until a change of the membership was durable. */
   onMembershipSaved(): void {
     const { node } = this;
-    // The digest leaves out the era, because the nodes that reap announce each new one.
+    // The digest leaves out the era. A new era needs no boot checks, because reaping announces it.
     const { digest } = node.registry.durable;
     if (digest !== this.toldDigest) this.tellWithoutGossip(node.peers);
     this.toldDigest = digest;
@@ -258,7 +274,7 @@ export class RecoveryDriver {
     this.advance();
   }
 
-  /** An operator gives up the missing data of these ranges. */
+  /** Answers `admin accept-loss`, by which an operator gives up the missing data of some ranges. */
   acceptLoss(request: number, starts: readonly Position[]): void {
     const { registry, out } = this.node;
     const ranges = this.copying.accept(starts);
@@ -272,7 +288,9 @@ export class RecoveryDriver {
 
   // Advancing the state machine -------------------------------------------------------------------
 
-  /** Offers each fact that holds to the state machine, in the order of a recovery's steps. */
+  /**
+   * Offers the state machine each event whose condition holds, in the order of recovery's steps.
+   */
   private advance(): void {
     const { node, disk } = this;
     const { membership, recovery } = node;
@@ -282,8 +300,8 @@ export class RecoveryDriver {
     this.advanceRollCall();
     if (node.removal.isOut) return this.wake();
     const isTold = rollCall.isAnswered || node.peers.length === 0;
-    // The wait gives peers time to expose a backup. A `replaced` disk is exposed already and only
-    // needs the membership, so it goes on once a peer has answered and no call is in flight.
+    // The clients' wait gives peers time to expose a backup. A `replaced` disk is already exposed,
+    // so the node goes on once a peer has sent the membership and no boot check is in flight.
     const hasWaited = recovery.isReady || (recovery.trust.state === "replaced" && this.isQuiet);
     if (hasWaited) this.on({ kind: isTold ? "told" : "unanswered" });
     if (membership.era > 0) this.on({ kind: "dated" });
@@ -295,8 +313,8 @@ export class RecoveryDriver {
     if (recovery.cause === null && (node.isMember || disk.wanted.condition !== undefined)) {
       disk.save({ condition: SETTLED });
     }
-    // The order matters: once the directory is registered, a restart no longer sees from the
-    // membership that the disk was replaced. So the end of the refill must be durable first.
+    // The end of the refill must be durable before the directory is registered. Once the membership
+    // names this directory, a restart can no longer see from it that the disk was replaced.
     if (disk.isDurablySettled && isTrusted(servingOf(recovery.trust))) {
       registerDirectory(node);
       if (isRegistered(node)) this.on({ kind: "saved" });
@@ -305,7 +323,10 @@ export class RecoveryDriver {
     this.wake();
   }
 
-  /** Closes the roll call once all peers have answered, or ends the clients' wait before that. */
+  /**
+   * Closes the roll call once all peers have answered. Until then, ends the clients' wait for the
+   * roll call when `hasBlockedEnough` is true.
+   */
   private advanceRollCall(): void {
     const { out, peers, removal, recovery: { rollCall } } = this.node;
     const wasBlocking = rollCall.state === "blocking";
@@ -321,9 +342,9 @@ export class RecoveryDriver {
   }
 
   /**
-   * True if clients wait for the roll call, and should not wait any longer. That is so when
+   * True if clients wait for the roll call, and should not wait any longer. The wait ends when
    * `patienceMs` is over, when the node refuses all requests anyway, or when one peer remembers the
-   * disk and the calls to all others have been answered or have failed.
+   * disk and no boot check is in flight.
    */
   private get hasBlockedEnough(): boolean {
     const { out, removal, recovery: { rollCall: { blocksUntil }, trust } } = this.node;
@@ -363,6 +384,10 @@ export class RecoveryDriver {
     this.advance();
   }
 
+  /**
+   * True if the node must keep asking the peers that have not answered the roll call: its disk is
+   * neither confirmed nor refilled, or it is a member that has yet to learn the era from a peer.
+   */
   private get needsAnswers(): boolean {
     const { isMember, peers, recovery: { trust: { state, age } } } = this.node;
     return (state !== "confirmed" && state !== "refilled") ||
@@ -378,7 +403,7 @@ export class RecoveryDriver {
       unawareOf(node).length > 0;
   }
 
-  /** True if the node has recovered and has told every peer that must know. */
+  /** True if recovery has no work left and no boot check in flight. */
   get isAtRest(): boolean {
     return !this.isWaiting && !this.checks.areInFlight;
   }

@@ -1,4 +1,4 @@
-/** What `/status` says of a node's recovery. */
+/** Builds the part of `/status` that describes a node's recovery. */
 import type { NodeContext } from "../node_context.ts";
 import type { RecoveryState } from "../types/boot.ts";
 import type { Copying } from "./copying.ts";
@@ -6,10 +6,13 @@ import type { Restore } from "./restore.ts";
 import { servingOf } from "./trust.ts";
 
 /**
- * Describes the recovery. The status is `settled` once the disk is confirmed or refilled and is
- * trusted for all its ranges, unless a doubt waits for the disk's records. After a refill, the
- * status also waits for the epochs that lift the node's fences, unless ranges are moving anyway.
- * Copies after a removal or of a lost range may still be under way on a settled disk.
+ * Returns the state of the node's recovery for `/status`. The status is `settled` when:
+ *
+ * - The disk is confirmed or refilled, and is trusted for all its ranges.
+ * - No doubt waits for the disk's records.
+ * - After a refill, new epochs have lifted the node's fences, or ranges are moving anyway.
+ *
+ * A settled node may still be copying ranges after a removal, or copying a lost range.
  */
 export function recoveryStateOf(
   node: NodeContext,

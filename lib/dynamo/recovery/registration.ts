@@ -2,11 +2,12 @@
  * Updates a node's membership entry after its disk was replaced or rolled back.
  *
  * As a register writer, the node may have begun epochs that it has forgotten. If it began one of
- * them again, a range could have two lists of owners in one epoch (`membership/epochs.ts`). So:
+ * them again, a range could have two lists of owners in one epoch (`membership/epochs.ts`). The
+ * node prevents that in three steps:
  *
  * 1. The node hears from the other owners of its ranges, and learns the epochs that they know.
- * 2. It sets `epochsFrom` in its entry well above those epochs, and begins no lower one.
- * 3. It advances a range only when the other owners have stored that entry. Should the node lose
+ * 2. The node sets `epochsFrom` in its entry well above those epochs, and begins no lower epoch.
+ * 3. The node advances a range only when the other owners have stored that entry. If the node loses
  *    this disk too, step 1 then finds the entry, and the next `epochsFrom` is higher still.
  *
  * The id of the new directory goes into the entry separately, once the refill is durable.
@@ -17,15 +18,19 @@ import type { MemberEntry } from "../membership/membership_state.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { NodeId } from "../types/ids.ts";
 
-/** The peers that registration waits for: to answer (step 1), or to store the entry (step 3). */
+/**
+ * Returns the peers that this node's registration still waits for. Before the node sets a new
+ * `epochsFrom`, it waits for their answers to the roll call. Afterwards it waits until they have
+ * stored its entry. Normally only the other owners of the node's ranges are needed.
+ */
 export function unawareOf(node: NodeContext): NodeId[] {
   const { membership, ring, self, peers, recovery: { isUnregistered, rollCall, entryHolders } } =
     node;
   if (!node.isMember) return [];
   if (!isUnregistered && membership.entry(self)?.epochsFrom === undefined) return [];
   const owners = new Set(ring.rangesOf(self).flatMap((range) => ring.primaries(range)));
-  // Any peer may have made the node an owner just before its disk was lost. That matters to a node
-  // that knows of no range, and to one that is about to leave.
+  // Any peer may have made this node an owner just before its disk was lost. So the node waits for
+  // all peers if it knows of no range of its own, or if it has set `epochsFrom` and is leaving.
   const needsAll = owners.size === 0 ||
     (!isUnregistered && membership.memberStatus(self) === "leaving");
   const needed = peers.filter((id) => needsAll || owners.has(id));
@@ -33,22 +38,22 @@ export function unawareOf(node: NodeContext): NodeId[] {
 }
 
 /**
- * The node's own entry as its disk has it, and as peers are told; undefined if it is the initial
- * one.
+ * Returns this node's membership entry as it is saved and sent to peers; undefined if the entry has
+ * not changed since the initial configuration.
  */
 function durableEntryOf({ registry, self }: NodeContext): MemberEntry | undefined {
   return registry.durable.state.members.find(({ member: { id } }) => id === self);
 }
 
-/** The first epoch that this node may begin, as peers are told. */
+/** Returns the first epoch that this node may begin, as saved in the entry that peers are sent. */
 export function toldEpochOf(node: NodeContext): number | undefined {
   return durableEntryOf(node)?.epochsFrom;
 }
 
 /**
- * Notes that a peer has stored this node's entry, if its answer to a boot check proves that. The
- * check must have been sent with the present `epochsFrom` (`toldEpoch`), and the entry must be in
- * none of the `parts` in which the two durable views differ.
+ * Records that a peer has stored this node's entry, if the peer's answer to a boot check proves it.
+ * The check must have been sent with the present `epochsFrom` (`toldEpoch`), and the entry must be
+ * in none of the `parts` in which the two nodes' durable views differ.
  */
 export function onCompared(
   { membership, recovery, self }: NodeContext,
@@ -57,19 +62,19 @@ export function onCompared(
   parts: readonly number[],
 ): void {
   if (toldEpoch === undefined || toldEpoch !== membership.entry(self)?.epochsFrom) return;
-  // A peer that has left during the call is not added, because nothing would remove it again.
+  // A peer that has left during the call is skipped, or it could stay in `entryHolders` for good.
   if (membership.isActive(peer) && !parts.includes(partOfId(self))) {
     recovery.entryHolders.add(peer);
   }
 }
 
-/** Sets the first epoch that this node may begin. Its data need not be complete. */
+/** Sets `epochsFrom`, the first epoch that this node may begin. The refill need not have ended. */
 export function registerEpochs(node: NodeContext): void {
   node.recovery.entryHolders.clear();
   change(node, { epochsFrom: epochsForNewLife(node.membership) });
 }
 
-/** Puts this directory's id into the node's entry. The disk must be durably settled by then. */
+/** Puts this directory's id into the node's entry. Call this only on a durably settled disk. */
 export function registerDirectory(node: NodeContext): void {
   const { membership, self, boot: { dataId } } = node;
   const member = membership.entry(self)?.member;
@@ -77,7 +82,7 @@ export function registerDirectory(node: NodeContext): void {
   change(node, { member: { ...member, dataId } });
 }
 
-/** True if the directory's registration is durable, or the node is no member and needs none. */
+/** True if the node's saved entry names this directory, or if the node is not a member. */
 export function isRegistered(node: NodeContext): boolean {
   const { initialConfig: { members }, self, boot } = node;
   const member = durableEntryOf(node)?.member ?? members.find(({ id }) => id === self);

@@ -1,25 +1,23 @@
 /**
- * Restarts a cluster from snapshots of all its disks.
+ * Restarts a cluster from snapshots of all its disks. An operator declares that the snapshots are
+ * one backup by starting every node with the same `--restored NAME`. See "Restoring all disks" in
+ * docs/design.md for why an ordinary start would not work. Each node takes three steps:
  *
- * The snapshots are of different moments. If n1's is from era 7 and n2's from era 9, a normal start
- * rejects n1's disk as outdated. Only an operator knows that the snapshots are one backup, and says
- * so by starting every node with the same `--restored NAME`. Each node then takes three steps:
+ * 1. *Gather.* The node serves nothing, and polls the members until each has started with the same
+ *    name or with an empty disk. The node merges their views of the membership, without the eras,
+ *    because a later snapshot may know more members. In this step, a restart without `--restored`
+ *    still cancels the restore.
+ * 2. *Take an era.* When all views are equal, the node stores the highest era that a member has
+ *    taken for the name, or else a new one. This era is far above all earlier ones, and begins a
+ *    new timeline (`timelines.ts`).
+ * 3. *Serve.* When every snapshot has stored that era, or a member already serves with it, the node
+ *    refills its ranges as on any rolled-back disk. But its disk does not count as missing.
  *
- * 1. *Gather.* The node serves nothing, and polls the members until each has started with the name
- *    or with an empty disk. It merges their views, as a later snapshot may know further members.
- * 2. *Take an era*: the highest that a member has taken for the name, or else a new one. This era
- *    is far above all earlier ones, and begins a new timeline (`timelines.ts`).
- * 3. *Serve*, once every snapshot has stored that era. The node copies its ranges from the other
- *    owners, as any rolled-back disk does, but its disk does not count as missing.
+ * The wait in step 3 makes it safe to leave `--restored` set. Once any member serves, every disk of
+ * the backup has the restore's era. So a disk that later starts with the name but without the era
+ * is a snapshot that was put back a second time, and is rejected as outdated.
  *
- * The wait in step 3 makes it safe to leave the flag set. If any member serves, every disk of the
- * backup has the era. So if n1 later starts with the name but without the era, its snapshot was put
- * back a second time, and is rejected as outdated.
- *
- * An empty disk takes no era. It waits until a member serves, and is refilled as usual.
- *
- * Each answer says when its disk last ran, and the times are stored with the era. No step depends on
- * them: they let an operator see whether the snapshots were one backup.
+ * A node on an empty disk takes no era. It waits until a member serves, and then refills as usual.
  */
 import {
   hasName,
@@ -37,9 +35,10 @@ import type { Timelines } from "./timelines.ts";
 import type { TrustEvent } from "./trust.ts";
 
 /**
- * The least distance between the snapshots' eras and the new one, in case the clock is wrong.
- * Normally the new era is the time in microseconds, which grows faster than eras do. A fixed step
- * alone would give two restores of the same snapshots the same era, and so the same timeline.
+ * The minimum distance between the snapshots' eras and a restore's era, in case the clock is wrong.
+ * Normally the restore's era is the time in microseconds, which grows faster than eras do. A fixed
+ * step alone would give two restores of the same snapshots the same era, and so the same timeline.
+ * Disks of the first restore would then be accepted in the second.
  */
 const ERAS_SKIPPED_MIN = 1_000_000;
 
@@ -47,7 +46,7 @@ const NO_ENTRIES: MembershipState = { members: [], tokens: [], registers: [] };
 
 export class RestoreCheck {
   readonly kind = "restore-check";
-  /** `version`: the view that this node had on its disk when it asked. */
+  /** `version` identifies the membership that this node had on its disk when it sent the check. */
   constructor(readonly id: number, readonly peer: NodeId, readonly version: string) {}
 }
 
@@ -61,9 +60,12 @@ interface Driver {
 }
 
 export class Restore {
-  /** The name of a restore that a member waits for, and that this node was not started with. */
+  /**
+   * The name of the last restore that a member has asked this node to join, although this node was
+   * not started with that name; null if there was none.
+   */
   missed: string | null = null;
-  /** The members whose last answer came from the other side of an earlier restore. */
+  /** The members whose last answer came from a disk on the other side of an earlier restore. */
   readonly otherSide = new Set<NodeId>();
   private readonly asked = new Set<NodeId>();
   /** The last answer of each member that takes part in the restore. */
@@ -75,13 +77,17 @@ export class Restore {
     return this.node.peers.filter((peer) => !this.answers.has(peer)).toSorted();
   }
 
-  /** Asks the members again. Sends this node's entry, as their snapshots may lack its address. */
+  /**
+   * Sends a `restore.check` to each peer that has none in flight. The check carries this node's
+   * membership entry, because the peers' snapshots may lack this node's address.
+   */
   poll(name: string): void {
     const { calls, conversations, out, peers, registry, self } = this.node;
     const { digest, version, state: { members, tokens, registers, restored } } = registry.durable;
     const own = members.filter(({ member }) => member.id === self);
-    // Once the members know that this node has left, they ask it nothing more. So that news comes with
-    // the registers, or the node would stay an owner of ranges for which every refill waits.
+    // If this node has left, it sends its whole membership. The members stop asking a node that has
+    // left, so they would never get the registers that gave its ranges away. The node would then
+    // stay an owner of those ranges, and every refill of them would wait for it.
     const entries = own[0]?.memberStatus === "left"
       ? { members, tokens, registers }
       : { ...NO_ENTRIES, members: own };
@@ -100,8 +106,8 @@ export class Restore {
     const { self, dataId } = boot;
     const { digest, state: known } = registry.durable;
     const waits = recovery.restoring === asked.name;
-    // The caller may have its era from a restore that was given up midway and followed by another.
-    // Answering `serves` shows it the later timeline, so that it stops waiting.
+    // The caller may have taken its era in a restore that was given up midway and followed by
+    // another. Answering `serves` shows the caller the later timeline, so that it stops waiting.
     const isOvertaken = hasName(asked.state, asked.name) &&
       timelineOf(asked.state) < timelineOf(known);
     const serves = recovery.suspicion === null && (hasName(known, asked.name) || isOvertaken);
@@ -117,7 +123,7 @@ export class Restore {
     if (waits && fits && membership.isActive(from)) registry.learn(asked.state);
   }
 
-  /** `reply` is null if the call has failed. */
+  /** Handles a peer's reply to a `restore.check`. `reply` is null if the call has failed. */
   onReply({ id, peer, version }: RestoreCheck, reply: PeerReply | null): void {
     const { conversations, liveness, membership, recovery: { restoring }, registry } = this.node;
     conversations.end(id);
@@ -125,8 +131,8 @@ export class Restore {
     this.answers.delete(peer);
     this.otherSide.delete(peer);
     if (restoring === null) return;
-    // Gossip is off during a restore, so failed calls must mark the peer as down. Otherwise an
-    // operator could not remove a member that will never start.
+    // A node that waits for a restore does not gossip, so failed calls must mark the peer as down.
+    // Otherwise an operator could not remove a member that will never start.
     if (reply === null) liveness.onFailure(peer, false);
     if (reply?.status !== "restore" || !membership.isActive(peer)) return;
     const answer = { ...reply, askedWith: version };
@@ -140,9 +146,12 @@ export class Restore {
   }
 
   /**
-   * True if the answer can belong to this restore. Snapshots of different timelines have another
-   * restore between them, so they are not one backup. Timelines may differ only if a disk is empty,
-   * one side has already taken this restore's era, or the peer serves on a later timeline.
+   * True if a peer's answer can belong to the restore `name`. Snapshots of different timelines have
+   * another restore between them, so they are not one backup.
+   *
+   * A peer that serves fits unless it is on an earlier timeline than this node. Any other peer must
+   * be on this node's timeline, unless either disk is empty or has already taken this restore's
+   * era.
    */
   private fits({ stage, state }: Pick<RestoreAnswer, "stage" | "state">, name: string): boolean {
     const { hasEmptyDisk, membership, out } = this.node;
@@ -157,7 +166,8 @@ export class Restore {
   private advance(name: string): void {
     const { boot: { dataId }, hasEmptyDisk, isMember, membership, peers, registry } = this.node;
     const { disk } = this.driver;
-    // The disk is not trusted until it has been compared with the others, also after a crash.
+    // A snapshot that has taken the restore's era is saved as `recovering` before the restore goes
+    // on. So even after a crash, the disk is not trusted until it has been refilled.
     if (hasName(membership, name)) {
       this.driver.on({ kind: "joined-restore", dataId });
       if (disk.saved.condition !== "recovering") return disk.save({ condition: "recovering" });
@@ -165,8 +175,8 @@ export class Restore {
     const serving = [...this.answers.values()].find(({ stage }) => stage === "serves");
     if (serving !== undefined) return this.end(timelineOf(serving.state));
     const answers = peers.flatMap((peer) => this.answers.get(peer) ?? []);
-    // All views must be equal before an era is taken. Then all nodes wait for the same members, and
-    // none still accepts answers from a member that another has removed.
+    // All views of the membership must be equal before an era is taken. Then all nodes wait for the
+    // same members, and no node still accepts answers from a member that another has removed.
     const agreeing = answers.filter(({ askedWith, stage, digest }) =>
       askedWith === membership.version && (stage === "empty" || digest === membership.digest)
     );
@@ -197,6 +207,9 @@ export class Restore {
    * Stores the restore's era, and marks the disks that take part as back in any doubt. Also forgets
    * the peers' lives: if n2's snapshot is later than n1's, n2 remembers changes that n1's snapshot
    * lacks, and n1's disk would count as missing.
+   *
+   * The time at which each disk last ran is stored with the era. No step of the restore depends on
+   * these times: they let an operator see whether the snapshots were one backup.
    */
   private take(restored: Restored, name: string): void {
     const { boot, lives, membership, out, recovery, registry } = this.node;
@@ -210,7 +223,7 @@ export class Restore {
     registry.save();
   }
 
-  /** The disks of this node and of all members, once each has answered. */
+  /** The disks of all members, as stored with the restore's era. Valid once all have answered. */
   private get disks(): RestoredDisk[] {
     const { boot, peers, self } = this.node;
     return [self, ...peers].toSorted().map((id) => {
@@ -220,7 +233,10 @@ export class Restore {
     });
   }
 
-  /** The node starts as usual, unless a member serves on a later timeline than this disk's. */
+  /**
+   * Ends the wait for the restore, and starts the node's usual recovery. `timeline` is that of a
+   * member that already serves, if any. A disk with data from before that timeline is abandoned.
+   */
   private end(timeline = 0): void {
     const { recovery, registry } = this.node;
     this.answers.clear();

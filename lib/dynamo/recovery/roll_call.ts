@@ -1,5 +1,5 @@
 /**
- * The *roll call*: a node that is unsure of its disk asks every peer what that peer remembers of it.
+ * Tracks the *roll call*, in which a node that is unsure of its disk sends every peer a boot check.
  *
  * Any one peer may be the only one that remembers a later disk of this node, so the roll call needs
  * an answer from all of them. But a peer that is down must not block a start, so clients wait only
@@ -19,7 +19,7 @@ import { assert } from "../util/assert.ts";
 /**
  * The states of a roll call.
  *
- * - `idle`: the node has had no reason to ask since its start, because its disk is new.
+ * - `idle`: the node has had no reason to ask yet: its disk is new, or it waits for a restore.
  * - `blocking`: answers are missing, and clients wait for them, at most until the time `until`.
  * - `open`: answers are missing, and clients are served meanwhile.
  * - `closed`: all peers have answered. A peer that joins later does not open the roll call again,
@@ -33,40 +33,42 @@ export class RollCall {
   private current: State = { name: "idle" };
   /**
    * The members that have answered a boot check since this node's start. Answers are recorded in
-   * every state, and no transition forgets them.
+   * every state, and are kept when the roll call opens again. Only `keepOnly` removes any.
    */
   private readonly heard = new Set<NodeId>();
-  /** True once any node has answered. That may be a former member, which `heard` leaves out. */
+  /** True once any node has answered a boot check, even a former member, which `heard` omits. */
   private hasAnyAnswer = false;
 
   get state(): State["name"] {
     return this.current.name;
   }
 
-  /** True if the roll call has begun and has not been closed, whether or not clients wait for it. */
+  /** True if the roll call has begun and is not closed, whether or not clients wait for it. */
   get isUnderWay(): boolean {
     return this.state === "open" || this.state === "blocking";
   }
 
-  /** The time at which clients stop waiting at the latest; null if they do not wait. */
+  /** The latest time until which clients wait for the roll call; null if they are not waiting. */
   get blocksUntil(): Micros | null {
     return this.current.name === "blocking" ? this.current.until : null;
   }
 
   // Transitions -----------------------------------------------------------------------------------
 
-  /** Begins the roll call, or begins it again. Does nothing if it is under way. */
+  /** Begins the roll call, or opens a closed one again. Does nothing if it is under way. */
   open(): void {
     if (!this.isUnderWay) this.current = { name: "open" };
   }
 
-  /** Makes clients wait for the answers. Only the start of a node does this. */
+  /**
+   * Makes clients wait for the roll call, at most until `until`. Only a node's start calls this.
+   */
   block(until: Micros): void {
     assert(this.state === "open", "clients wait only for an open roll call");
     this.current = { name: "blocking", until };
   }
 
-  /** Ends the clients' wait, although some answers are still missing. */
+  /** Ends the clients' wait for the roll call, although some answers are still missing. */
   unblock(): void {
     assert(this.state === "blocking", "only a wait that has begun ends");
     this.current = { name: "open" };
@@ -80,17 +82,21 @@ export class RollCall {
 
   // Answers ---------------------------------------------------------------------------------------
 
-  /** Records that some node has answered. Call this before that node's view is merged. */
+  /**
+   * Records that some node has answered a boot check. Call this before merging that node's view.
+   */
   noteAnswer(): void {
     this.hasAnyAnswer = true;
   }
 
-  /** Records a member's answer. Only the merged view shows whether its sender is still a member. */
+  /**
+   * Records that a member has answered a boot check. Call this after merging the peer's view of the
+   * membership, because only the merged view shows whether the peer is still a member.
+   */
   noteMember(peer: NodeId): void {
     this.heard.add(peer);
   }
 
-  /** True if any node has sent its view of the membership, even a former member. */
   get isAnswered(): boolean {
     return this.hasAnyAnswer;
   }
@@ -99,17 +105,15 @@ export class RollCall {
     return this.heard.has(peer);
   }
 
-  /** The members that have answered, sorted. */
   get heardMembers(): NodeId[] {
     return [...this.heard].toSorted();
   }
 
-  /** Returns those of `peers` that have not answered yet. */
+  /** Returns the nodes among `peers` that have not answered a boot check yet. */
   unheardOf(peers: readonly NodeId[]): NodeId[] {
     return peers.filter((peer) => !this.heard.has(peer));
   }
 
-  /** Forgets the answers of nodes that are not among `peers` any more. */
   keepOnly(peers: readonly NodeId[]): void {
     for (const peer of this.heard) if (!peers.includes(peer)) this.heard.delete(peer);
   }

@@ -1,15 +1,13 @@
 /**
- * Keeps a restored cluster apart from disks of the run that the restore has abandoned. Version
- * numbers cannot do that:
+ * Keeps a restored cluster apart from disks that took no part in the restore. Such a disk may have
+ * membership entries and registers with higher versions, which would win in gossip. See "Restoring
+ * all disks" in docs/design.md.
  *
- * 1. All disks are backed up on Monday. On Tuesday n4 joins, and takes over some ranges.
- * 2. n1 to n3 are restored to Monday, while n4 keeps its disk.
- * 3. n4's registers have higher epochs, so gossip would spread Tuesday's owners as news.
- *
- * So each restore begins a *timeline*, named by its era (`restore.ts`); the timeline is 0 before
- * the first restore. `Outbox` adds the timeline to every request, and to the replies that begin an
- * exchange of views. A node learns nothing from an earlier timeline. A disk that hears of a later
- * one is outdated, unless it is empty: then it adopts the timeline from a boot check's answer.
+ * Each restore begins a *timeline*, named by the restore's era (`restore.ts`). Before the first
+ * restore, the timeline is 0. `Outbox` adds the timeline to every request, and to the replies that
+ * begin an exchange of views. A node learns nothing from an earlier timeline. A node that hears of
+ * a later timeline abandons its disk, unless the disk is empty. A node on an empty disk adopts the
+ * timeline from the answer to a boot check.
  */
 import { partOfId } from "../membership/membership_difference.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -26,7 +24,10 @@ export class Timelines {
     private readonly driver: { on(event: TrustEvent): void },
   ) {}
 
-  /** True if the request may be served as usual. Otherwise this method has already answered it. */
+  /**
+   * Checks the timeline of a peer's request, and returns true if the request may be served as
+   * usual. If the result is false, this method has already answered the request.
+   */
   admit(id: number, from: NodeId, request: PeerRequest): boolean {
     const { membership, out, recovery, removal, self } = this.node;
     const { method, timeline = 0 } = request;
@@ -44,7 +45,7 @@ export class Timelines {
     return false;
   }
 
-  /** The part of a peer's reply that this node may use; null if the reply must be ignored. */
+  /** Returns what this node may use of a peer's reply, given its timeline; null to ignore it. */
   screen(from: NodeId, reply: PeerReply): PeerReply | null {
     if (!namesTimeline(reply)) return reply;
     const { membership, recovery, self } = this.node;
@@ -56,9 +57,10 @@ export class Timelines {
     }
     if (reply.status !== "boot") return null;
     if (timeline > membership.timeline) return reply;
-    // Nothing may be learned from this peer. But dropping its answer could deadlock: this node
-    // would wait for the peer's answer, and the peer for a settled owner before its disk is set
-    // aside. So the answer is replaced with that of the empty disk which the peer is about to get.
+    // This node must learn nothing from a peer on an earlier timeline. But dropping the peer's
+    // answer could cause a deadlock: this node would wait for that answer, and the peer would wait
+    // for a settled owner before it sets its disk aside. So the answer is replaced with that of an
+    // empty disk, which the peer is about to get.
     return {
       status: "boot",
       remembered: null,

@@ -1,51 +1,48 @@
 /**
  * The state machine that decides whether this node's disk is *trusted*, which means that its answer
- * may be one of the R answers of a read.
+ * may be one of the R answers of a read. Quorums overlap only if replicas keep what they have
+ * acknowledged, so a disk that may be an empty replacement or a backup must not be trusted.
  *
- * R + W > N protects a write only if replicas keep what they acknowledge. With N = 3, R = W = 2:
+ * After a restart, a disk is trusted if no peer has reported a later one (`lives.ts`), and either
+ * one peer remembers this disk or all peers have answered. A disk that is not the node's latest is
+ * trusted for the ranges that it has copied again from the other owners (`holdings.ts`).
  *
- * 1. n1 and n2 acknowledge a put that n3 misses.
- * 2. n2 restarts on an empty disk, or on yesterday's backup.
- * 3. A get asks n2 and n3. If n2's disk were trusted, the get would report the key as absent.
- *
- * So a disk is trusted only if no peer has reported a later one (`lives.ts`), and either one peer
- * remembers this disk or all have answered. The disk is then `confirmed`. A disk that is not the
- * latest is trusted for the ranges that it has copied again from the other owners (`holdings.ts`).
- *
- * Only {@link next} makes a transition. `docs/design.md` has the table, which `trust_test.ts`
- * checks. `docs/design.md#the-cores-words` defines era, epoch, life and the other terms used here.
+ * Only {@link next} makes a transition. See "Is this disk complete?" in docs/design.md for the
+ * argument, and for the tables of states and transitions that `trust_test.ts` checks.
  */
 import { type RecoveryCause, ROLLED_BACK } from "../types/boot.ts";
 import type { Life } from "../types/life.ts";
 import { isLater } from "./lives.ts";
 
 /**
- * Whether a low era is evidence that the disk is an old backup (`disk_age.ts`). An empty disk has
- * era 0 too, so the number alone does not tell.
+ * The age of a disk, which says whether a low era exposes the disk as an old backup
+ * (`disk_age.ts`). The era alone cannot tell, because an empty disk has era 0 too.
  *
  * - `first`: the initial configuration says that this is a founder's first disk, which is complete
- *   because the cluster began empty. A peer may still reveal an earlier disk.
- * - `blank`: the disk has not learned the cluster's era yet. Its era 0 means "unknown".
+ *   because the cluster began empty. If a peer reveals an earlier disk, the age becomes `blank`.
+ * - `blank`: the disk has not learned the cluster's era yet, so its era 0 means "unknown". The age
+ *   becomes `new` when the node learns an era, or hears from a member that is not blank.
  * - `new`: the disk has learned the era, and holds nothing from an earlier start.
- * - `used`: the disk is from an earlier start. Only such a disk can be an old backup.
+ * - `used`: the disk is from an earlier start. Only such a disk is suspected for its low era.
  */
 export type Age = "first" | "blank" | "new" | "used";
 
 /**
  * The states after a restart, while the disk may still turn out to be a backup.
  *
- * - `unconfirmed`: no peer has answered yet.
- * - `alone`: the wait has ended without any answer.
- * - `answered`: a peer has sent the membership, but no peer remembers this disk.
- * - `remembered`: a peer remembers this disk. The others still have time to object.
+ * - `unconfirmed`: no peer has answered the roll call yet.
+ * - `alone`: the clients' wait for the roll call has ended without any answer.
+ * - `answered`: a peer has sent the membership, but no answer so far remembers this disk.
+ * - `remembered`: a peer remembers this disk, and the other peers still have time to object.
+ *   Without gossip, or after a migration, any member's answer counts as remembering.
  */
 const CHECKING = ["unconfirmed", "alone", "answered", "remembered"] as const;
 /**
- * The states of a disk that is known not to be its node's latest, be it empty or a backup.
+ * The states of a disk that is known not to be its node's latest: a replacement or a backup.
  *
  * - `replaced`: the node waits for the membership, to learn which ranges it owns.
  * - `registering`: the node copies, and waits to hear from the other owners (`registration.ts`).
- * - `refilling`: the node has heard from them, and copies the remaining ranges.
+ * - `refilling`: the node has heard from the other owners, and copies the remaining ranges.
  */
 const FILLING = ["replaced", "registering", "refilling"] as const;
 
@@ -61,8 +58,9 @@ type Serving =
   | { readonly state: (typeof CHECKING)[number] | "confirmed" }
   | Filling
   /**
-   * Every range is copied. In `refilled` that is durable, and the directory is registered. What
-   * peers remember of earlier disks starts no further refill.
+   * The states after a refill has copied every range. In `refilled`, the end of the refill is also
+   * durable, and the membership names this directory. In both states, a report of another disk
+   * starts no further refill, unless the disk's age is `first`.
    */
   | Refill<"copied" | "refilled">;
 
@@ -77,16 +75,18 @@ type Serving =
 interface Out {
   readonly state: "restoring" | "suspect" | "abandoned" | "outdated";
   readonly reason: string;
-  /** The state to resume if the disk is cleared. */
+  /** The state that the node resumes when the restore ends or the suspect disk is cleared. */
   readonly earlier: Serving;
 }
 
 export type Trust = (Serving | Out) & {
   readonly age: Age;
   /**
-   * The boot numbers of this node's most recent lives whose writes the disk was found to lack. The
-   * list is durable and outlasts the refill. It keeps a second report of such a life from starting
-   * another refill, and a refilled backup from passing for the missing disk (`Copying.isDisk`).
+   * The boot numbers of this node's lives whose writes the disk was found to lack, up to the last
+   * {@link OLDER_THAN_MAX}. The list is durable, and is kept after the refill, for two purposes:
+   *
+   * - A second report of such a life does not start another refill.
+   * - A refilled backup is not mistaken for the missing disk (`Copying.isDisk`).
    */
   readonly olderThan: readonly number[];
 };
@@ -99,10 +99,10 @@ export type TrustEvent =
   | { readonly kind: "cleared"; readonly isEmpty: boolean };
 
 /**
- * What the driver must do after a transition.
+ * What `RecoveryDriver` must do after a transition.
  *
  * - `forget`: mark all of the node's ranges as never complete on this disk.
- * - `refill`: copy all of them from their other owners.
+ * - `refill`: copy all of the node's ranges from their other owners.
  * - `fence`: replace the fences that the lost disk may have held (`lost_fences.ts`).
  * - `register`: announce the first epoch that this node may begin (`registration.ts`).
  * - `report`: emit the `caught-up` observation.
@@ -112,7 +112,7 @@ export type TrustEffect = "forget" | "refill" | "fence" | "register" | "report" 
 
 type Step = readonly [from: readonly Serving["state"][], to: Serving["state"], ...TrustEffect[]];
 
-/** The events that change nothing but the name of the state. */
+/** The transitions of the events that change only the `state` field of a {@link Trust}. */
 const STEPS = {
   "answered": [[["unconfirmed", "alone"], "answered"]],
   "unanswered": [[["unconfirmed"], "alone"]],
@@ -128,7 +128,7 @@ const OLDER_THAN_MAX = 16;
 
 type Outcome = readonly [Trust, ...TrustEffect[]];
 
-/** The state after the event, and what the driver has to do. The same object if nothing changes. */
+/** Returns the next state and the driver's effects. An ignored event returns `trust` itself. */
 export function next(trust: Trust, event: TrustEvent): Outcome {
   const { age, olderThan } = trust;
   if ("earlier" in trust) return whileOut(trust, event);
@@ -172,8 +172,8 @@ function whileOut(trust: Trust & Out, event: TrustEvent): Outcome {
     return [{ ...trust, state: "abandoned", reason: event.reason }, "inquire"];
   }
   if (event.kind !== "joined-restore" || state !== "restoring") return [trust];
-  // A snapshot in a restore is refilled, but counts no disk as missing. The exception is a snapshot
-  // taken while the disk was being refilled in place of another directory, which is still missing.
+  // A snapshot in a restore is refilled, but no disk counts as missing for it. The exception is a
+  // snapshot that was taken during the refill of a replaced disk, which is still missing.
   if (isFilling(earlier) && earlier.replaced?.dataId !== event.dataId) return [trust];
   return [{ ...trust, earlier: { state: "replaced", cause: ROLLED_BACK, replaced: null } }];
 }
@@ -188,20 +188,21 @@ function withOtherDisk(
     ? trust.olderThan
     : [...trust.olderThan, life.bootNumber].slice(-OLDER_THAN_MAX);
   const begun = { state: "replaced", cause, replaced: life, age: trust.age, olderThan } as const;
-  // The ranges were taken for complete only because the disk seemed to be a founder's first.
+  // The disk was mistaken for a founder's first, so its ranges were wrongly counted as complete.
   if (trust.age === "first" && life !== null) {
     return [{ ...begun, age: "blank" }, "forget", "refill"];
   }
   // A lagging peer may report a life for which the disk has already been refilled.
   if (!("cause" in trust)) return wasKnown ? [trust] : [begun, "refill"];
-  // A refill has begun or ended. While it runs, track the latest life, which a doubt would name.
+  // A refill has already begun or ended, so no new one starts. During a refill, `replaced` follows
+  // the latest life that is reported, because a doubt would name the missing disk by that life.
   const isLatest = isFilling(trust) && life !== null &&
     (trust.replaced === null || isLater(life, trust.replaced));
   if (isLatest) return [{ ...trust, replaced: life, olderThan }];
   return [olderThan === trust.olderThan ? trust : { ...trust, olderThan }];
 }
 
-/** The state itself or, while the node serves nothing, the state that it would resume. */
+/** Returns the present state or, while the node serves nothing, the state that it would resume. */
 export function servingOf(trust: Trust): Serving {
   return "earlier" in trust ? trust.earlier : trust;
 }
@@ -211,14 +212,14 @@ export function isFilling(state: Serving | Out): state is Filling {
 }
 
 /**
- * False while the node waits for a peer's view of the membership. Its own view may list ranges that
- * it has given away while it ran on another disk.
+ * True unless the node still waits for a peer's view of the membership. Until that view arrives,
+ * the node's own view may list ranges that the node gave away while it ran on another disk.
  */
 export function knowsItsRanges({ state }: Serving): boolean {
   return state !== "unconfirmed" && state !== "replaced";
 }
 
-/** True if the disk is trusted, except in ranges that `Holdings.isFilling` excludes. */
+/** True if the disk is trusted for all ranges except those for which `Holdings.isFilling` holds. */
 export function isTrusted(state: Serving): boolean {
   return state.state === "confirmed" || ("cause" in state && state.state !== "replaced");
 }
