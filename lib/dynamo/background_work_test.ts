@@ -1,4 +1,4 @@
-/** Repairs, hints and moving ranges leave the disk and the memory to clients (section 6.5). */
+/** Tests that repairs, hints and transfers yield the disk and memory to clients (section 6.5). */
 import assert from "node:assert/strict";
 import { ReplicaCluster } from "../../tests/core/replica_cluster.ts";
 import { afterLeave, IDS, KEY, ReplicaHarness, START } from "../../tests/core/replica_harness.ts";

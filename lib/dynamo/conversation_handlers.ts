@@ -1,7 +1,7 @@
 /**
- * Every kind of conversation, and which part of the replica carries it out: what it does with an
- * answer, a failed call, and the end of its time. `ReplyDispatch` and `StorageCompletions` look the
- * handler up; a kind of coordinator without one does not compile.
+ * Maps each kind of conversation to the part of the replica that handles its replies, failed calls
+ * and timeouts. `ReplyDispatch` and `StorageCompletions` look the handlers up. A kind in
+ * `AnyCoordinator` that has no handler is a type error.
  */
 import type { Conversation, Coordinator } from "./conversations.ts";
 import type { GossipRound } from "./gossip/gossip_driver.ts";
@@ -48,33 +48,40 @@ type AnyCoordinator =
   | KeyLookup
   | ReadRepair;
 
-/** A call that got no answer. */
+/** A call that got no reply, or whose reply had to be discarded. */
 interface FailedCall {
   readonly to: NodeId;
   readonly reason: string;
-  /** The peer certainly did nothing. */
+  /** True if the peer certainly never received the call. */
   readonly undelivered: boolean;
 }
 
-/** Who was silent for too long when a conversation was looked at. */
+/** The result of checking a conversation for nodes that have not answered in time. */
 export interface Silence {
+  /** The nodes that this check has found to be late. */
   readonly nodes: readonly NodeId[];
-  /** The key of the client's request that had to wait; null for background work. */
+  /** The key of the delayed get or put. Null for any other conversation. */
   readonly key: string | null;
-  /** Whether it speaks against the nodes: a client's timeout may be too short for any answer. */
+  /**
+   * True if the failure detector should count the silence against the late nodes. False if the
+   * client's timeout is below `patienceMs`, because such a timeout may be too short for any reply.
+   */
   readonly isEvidence?: boolean;
-  /** When to look again; null for not before the conversation's timeout. */
+  /** When to check the conversation for late nodes again. Null means no further check. */
   readonly nextAt: Micros | null;
 }
 
 interface ConversationHandler<C extends Coordinator = Coordinator> {
   onReply(parts: Parts, conversation: Conversation<C>, reply: PeerReply, from: NodeId): void;
   onFailed(parts: Parts, conversation: Conversation<C>, call: FailedCall): void;
-  /** The time of the conversation is over, or that of one of its calls. */
+  /** Handles the timeout of the whole conversation, or of one of its calls. */
   onTimeout(parts: Parts, conversation: Conversation<C>): void;
-  /** Replicas may have been silent for `patienceMs`; without it, silence means nothing yet. */
+  /**
+   * Checks for nodes that have been silent for `patienceMs`. A conversation without this handler
+   * simply waits for its timeout.
+   */
   onPatienceOver?(parts: Parts, conversation: Conversation<C>): Silence;
-  /** This node's own record, for a conversation that reads it. */
+  /** Receives this node's own record, which the conversation has asked the disk for. */
   onRecord?(
     parts: Parts,
     conversation: Conversation<C>,
@@ -124,7 +131,7 @@ const HANDLERS: {
     onTimeout: ({ listings }, slice) => listings.finish(slice),
     onPatienceOver: ({ node, listings }, slice) => {
       listings.onPatienceOver(slice);
-      // A slow scan does not speak against a node.
+      // A scan can be slow on a healthy node, so the failure detector is not told of late scans.
       return { nodes: [], key: null, nextAt: node.out.now + node.calls.patienceUs(node.config) };
     },
   },
@@ -143,7 +150,7 @@ const HANDLERS: {
     onPatienceOver: ({ node, forwardDriver }, conversation) => {
       const { coordinator } = conversation;
       forwardDriver.onPatienceOver(conversation, coordinator);
-      // A silent coordinator may be waiting for others: that does not speak against it.
+      // A silent coordinator may be waiting for its replicas, so the failure detector is not told.
       return { nodes: [], key: null, nextAt: node.out.now + node.calls.patienceUs(coordinator) };
     },
   },
@@ -237,12 +244,15 @@ const HANDLERS: {
   ),
 };
 
-/** `Conversations` does not know the kinds, so the type is asserted here, once. */
+/**
+ * Returns the handler for the conversation's kind. `Conversations` stores each kind as a plain
+ * string, so the kind must be cast.
+ */
 export function handlerOf({ coordinator }: Conversation): ConversationHandler {
   return HANDLERS[coordinator.kind as Kind];
 }
 
-/** Work that its next tick starts again: a failed call and no answer in time are the same to it. */
+/** Builds a handler for background work, where a failed call and a timeout both call `onOver`. */
 function background<C extends AnyCoordinator>(
   onReply: ConversationHandler<C>["onReply"],
   onOver: (parts: Parts, coordinator: C) => void,
@@ -251,7 +261,7 @@ function background<C extends AnyCoordinator>(
   return { onReply, onFailed: end, onTimeout: end };
 }
 
-/** Who was passed over in a client's request, and when to look again. */
+/** Returns the `Silence` of a get or put that has just stopped waiting for `nodes`. */
 function silenceIn(
   node: NodeContext,
   { key, responses, options }: GetCoordinator | PutCoordinator,
@@ -260,7 +270,8 @@ function silenceIn(
   const patienceUs = node.calls.patienceUs(options);
   const isEvidence = options.timeoutMs >= node.config.patienceMs;
   const passOverAt = responses.nextPassOverAt(patienceUs);
-  // Later ones may be asked meanwhile: then the next look finds when their time is over.
+  // If no replica becomes late at a known future time, check again after one patience period. That
+  // check finds the deadlines of any replicas that were asked in the meantime.
   const nextAt = passOverAt !== null && passOverAt > node.out.now
     ? passOverAt
     : node.out.now + patienceUs;

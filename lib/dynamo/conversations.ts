@@ -1,6 +1,7 @@
 /**
- * The conversations that a replica has open, who waits for the outcome of each, and which call to a
- * peer belongs to which.
+ * Tracks a replica's open conversations and their calls to peers. A *conversation* is one piece of
+ * work that waits for replies, such as a get or a gossip round. The times of the calls and replies
+ * also show how quickly each peer answers.
  */
 import type { PeerView } from "./requests/forward_core.ts";
 import { ReadLatency } from "./requests/read_latency.ts";
@@ -9,42 +10,43 @@ import { assert } from "./util/assert.ts";
 import { IdTable } from "./util/id_table.ts";
 
 /**
- * Decides what the answers of one conversation mean: of a request, a gossip round, a comparison of
- * trees. `kind` tells who carries it out: see `conversation_handlers.ts`.
+ * The state of one conversation, such as a get, a gossip round or a comparison of Merkle trees.
+ * `kind` selects the conversation's handler in `conversation_handlers.ts`.
  */
 export interface Coordinator {
   readonly id: number;
   readonly kind: string;
 }
 
-/** Who is answered when a conversation has its outcome. */
+/** The requester that receives a conversation's outcome. */
 export type Origin = Requester & {
   /**
-   * For the reply to a delete without a context: whether its read met a value. The origin carries
-   * this because the write may be passed on to another node, as a delete with a context.
+   * True if a delete without a context found a value when it read the key. The flag is kept in the
+   * origin because the delete's write may be forwarded to another node, which does not read again.
    */
   readonly found?: boolean;
 };
 
 type Requester =
-  /** `isLastResort`: the request was to be forwarded, and no other node has taken it. */
+  /** A client of this node. `isLastResort` is set if no other node took the forwarded request. */
   | { readonly kind: "client"; readonly request: number; readonly isLastResort?: true }
   /** A peer that forwarded a read. */
   | { readonly kind: "peer"; readonly request: number }
-  /** Peers that forwarded a write: all copies of it are answered alike. */
+  /** A peer that forwarded a write. All duplicates of the forwarded write get the same reply. */
   | { readonly kind: "forward"; readonly requestId: string }
-  /** The node started this itself. */
+  /** Background work that this node began, and for which no requester waits. */
   | { readonly kind: "self" };
 
 export interface Conversation<C extends Coordinator = Coordinator> {
   readonly coordinator: C;
   readonly origin: Origin;
   readonly calls: number[];
-  /** The era in which it began: what it carries is no older (`reaping.ts`). */
-  readonly era: number;
   /**
-   * The size of the values that the conversation has received in answers, and keeps until it ends.
+   * This node's era when the conversation began. Every record that the conversation holds was read
+   * in that era or a later one: see "Reaping tombstones" in docs/design.md.
    */
+  readonly era: number;
+  /** The size of the values that the conversation has received. It keeps them until it ends. */
   bytes: number;
 }
 
@@ -52,21 +54,22 @@ export interface Call {
   readonly conversation: number;
   readonly to: NodeId;
   readonly sentAt: Micros;
-  /** The size of the values that the call has sent. They are kept until the answer arrives. */
+  /** The size of the values that the call has sent. They count as held until the call ends. */
   readonly bytes: number;
   readonly debt: Debt;
 }
 
-/** What a peer's messages tell of it. */
+/** How recently and how quickly a peer has responded. `Hedges` detects overload from this data. */
 interface Signs {
-  /** When it last answered a call. */
+  /** When the peer last answered a call. */
   answeredAt: Micros;
-  /** When any message of it last came. */
+  /** When the last reply or request arrived from the peer. */
   heardAt: Micros;
-  /** How long its last answer took, or a later call has waited in vain, µs; and when that was. */
+  /** The peer's latest measured delay: the time of a reply, or the wait so far for a late call. */
   delayUs: Micros;
+  /** When `delayUs` was measured. */
   delayAt: Micros;
-  /** The delay of its quickest recent answer, µs; 0 before the first. */
+  /** The delay of the peer's quickest recent reply; 0 before the first reply. */
   quickestUs: Micros;
 }
 
@@ -77,24 +80,27 @@ const NO_SIGNS: Readonly<Signs> = {
   delayAt: 0,
   quickestUs: 0,
 };
-/** A peer's quickest delay grows by itself in this time, µs, so that a link may become slower. */
+/**
+ * The time in which a peer's `quickestUs` doubles, unless a reply is quicker than that. Without
+ * this growth, a link that has become slower for good would always look busy.
+ */
 const QUICKEST_GROWS_US = 60_000_000;
 
-/** What a peer owes this node. */
+/** The replies that a peer owes this node, and statistics of its earlier replies. */
 interface Debt {
   readonly signs: Signs;
-  /** Calls without an answer. */
+  /** The number of open calls to the peer. */
   calls: number;
-  /** Since this time (µs) it has owed at least one answer without any sign of life. */
-  since: Micros;
   /**
-   * How long it usually stays silent while it owes an answer, µs: a moving average, 0 before the
-   * first.
+   * When the peer's present silence began: at its last message, or when `calls` last rose from 0,
+   * whichever is later. The time has a meaning only while the peer has an open call.
    */
+  since: Micros;
+  /** A moving average of how long the peer is silent before a reply; 0 before the first reply. */
   silenceUs: Micros;
-  /** How long its last answer to a read took; undefined before the first. */
+  /** How long the peer's last reply to a read took; undefined before the first such reply. */
   lastReadUs: Micros | undefined;
-  /** Sampled only under `readFanout: quorum`. */
+  /** The peer's usual latency for reads. It is sampled only under `readFanout: quorum`. */
   readonly readLatency: ReadLatency;
 }
 
@@ -103,24 +109,21 @@ interface Members {
   isActive(node: NodeId): boolean;
 }
 
-/**
- * Weight of the newest silence in the moving average, as in TCP's estimate of round trips (RFC
- * 6298).
- */
+/** The weight of the newest sample in `Debt.silenceUs`, as in TCP's round-trip time (RFC 6298). */
 const NEWEST = 1 / 8;
-/** A peer is late when it is silent this many times longer than usual. */
+/** A peer is late only if its silence lasts more than this many times its usual silence. */
 const LATE_FACTOR = 4;
 
 export class Conversations implements PeerView {
   private readonly open = new IdTable<Conversation>();
   private readonly calls = new IdTable<Call>();
   private readonly debts = new Map<NodeId, Debt>();
-  /** The total size of the values that open conversations have sent or received. */
+  /** The total size of the values that open calls have sent and conversations have received. */
   bytes = 0;
 
   constructor(private readonly membership: Members, private readonly bytesMax: number) {}
 
-  /** Whether background work may begin to send another record. */
+  /** True if so few bytes are held that background work may begin to copy another record. */
   get hasRoom(): boolean {
     return this.bytes < this.bytesMax;
   }
@@ -145,14 +148,14 @@ export class Conversations implements PeerView {
   }
 
   /**
-   * Whether a copy that was read in that era may be older than a tombstone which is forgotten by
-   * now: see `reaping.ts`.
+   * True if `era` is at least two eras behind this node. A copy that was read so long ago may hold
+   * a value whose tombstone has been reaped: see "Reaping tombstones" in docs/design.md.
    */
   isOutdated(era = 0): boolean {
     return era < this.membership.era - 1;
   }
 
-  /** Likewise for what the conversation has read since it began. */
+  /** True if the open conversation began at least two eras ago, so its records are too old. */
   hasOutdated(id: number): boolean {
     return this.isOutdated(this.open.get(id)?.era);
   }
@@ -161,9 +164,7 @@ export class Conversations implements PeerView {
     return this.open.has(id);
   }
 
-  /**
-   * The conversation with that id, if its coordinator is of that class; undefined when it is over.
-   */
+  /** Returns the open conversation with this id, if its coordinator is an instance of `type`. */
   find<C extends Coordinator>(
     id: number,
     type: abstract new (...args: never[]) => C,
@@ -176,13 +177,13 @@ export class Conversations implements PeerView {
     return Array.from(this.open.entries(), ([, conversation]) => conversation);
   }
 
-  /** Whether one of these coordinators is at work. */
+  /** True if the coordinator of any open conversation satisfies `isMeant`. */
   some(isMeant: (coordinator: Coordinator) => boolean): boolean {
     for (const [, { coordinator }] of this.open.entries()) if (isMeant(coordinator)) return true;
     return false;
   }
 
-  /** Forgets the conversation and whatever answers are still owed to it. */
+  /** Ends the conversation and its open calls. Later replies to those calls are ignored. */
   end(id: number): void {
     const conversation = this.open.take(id);
     if (conversation === undefined) return;
@@ -193,17 +194,17 @@ export class Conversations implements PeerView {
     assert(!isLast || this.bytes === 0, "bytes under way belong to conversations", id, this.bytes);
   }
 
-  /** Members come and go: forgets how former ones have answered. */
+  /** Drops the statistics of former members that have no open call. */
   onRing(): void {
     for (const [node, debt] of this.debts) this.forgetFormer(node, debt);
   }
 
-  /** A node that is no member is remembered only while it owes an answer. */
+  /** Drops the statistics of a node if it is not a member and has no open call. */
   private forgetFormer(node: NodeId, { calls }: Debt): void {
     if (calls === 0 && !this.membership.isActive(node)) this.debts.delete(node);
   }
 
-  /** An answer with values has come, which the conversation keeps. */
+  /** Counts the bytes of a reply's values as held until the conversation ends. */
   keep(conversation: Conversation, bytes: number): void {
     conversation.bytes += bytes;
     this.bytes += bytes;
@@ -237,7 +238,7 @@ export class Conversations implements PeerView {
     return this.calls.has(id);
   }
 
-  /** The call and its conversation, once; undefined for late or unknown answers. */
+  /** Ends an open call and returns it with its conversation; undefined if the call is not open. */
   takeCall(id: number): { call: Call; conversation: Conversation } | undefined {
     const call = this.endCall(id);
     if (call === undefined) return undefined;
@@ -256,10 +257,10 @@ export class Conversations implements PeerView {
     return call;
   }
 
-  /** The call was answered at `now`: updates how long the node usually takes to speak. */
+  /** Updates a peer's delays and its usual silence with a reply that arrived at `now`. */
   noteAnswer({ debt, to, sentAt, conversation }: Call, now: Micros): void {
     const { signs } = debt;
-    // The time of a forwarded request includes that of other nodes.
+    // The reply to a forwarded request also waits for other nodes, so it is no sample of the delay.
     if (this.get(conversation)?.coordinator.kind !== "forward") {
       this.noteDelay(to, sentAt, now);
       const grownUs = signs.quickestUs * (1 + Math.abs(now - signs.answeredAt) / QUICKEST_GROWS_US);
@@ -272,15 +273,16 @@ export class Conversations implements PeerView {
     debt.since = now;
   }
 
-  /** A message of the node came at `now`: it is alive, whatever it still owes. */
+  /** Records that a request from the node has arrived, which ends the node's present silence. */
   noteContact(node: NodeId, now: Micros): void {
     const debt = this.debts.get(node);
     if (debt !== undefined) debt.since = debt.signs.heardAt = now;
   }
 
   /**
-   * Whether the node has owed an answer for so long, and for much longer than usual, without any sign
-   * of life: no evidence of a failure yet, and enough to prefer another.
+   * True if the node owes a reply, and has been silent for longer than both `afterUs` and
+   * `LATE_FACTOR` times its usual silence. A late node need not have failed, but requests prefer
+   * other nodes.
    */
   isLate(node: NodeId, afterUs: Micros, now: Micros): boolean {
     const debt = this.debts.get(node);
@@ -288,7 +290,7 @@ export class Conversations implements PeerView {
     return now - debt.since > Math.max(afterUs, LATE_FACTOR * debt.silenceUs);
   }
 
-  /** The node has answered a call of `sentAt` only now, or has not answered it yet. */
+  /** Records the time since `sentAt` as the node's delay, whether or not the call is answered. */
   noteDelay(node: NodeId, sentAt: Micros, now: Micros): void {
     const signs = this.debts.get(node)?.signs;
     if (signs === undefined) return;
@@ -304,11 +306,12 @@ export class Conversations implements PeerView {
     call.debt.lastReadUs = now - call.sentAt;
   }
 
+  /** Returns the number of open calls to the node. */
   load(node: NodeId): number {
     return this.debts.get(node)?.calls ?? 0;
   }
 
-  /** Undefined for a node that was never called. */
+  /** Returns the node's read latency; undefined if it was never called, or has been forgotten. */
   readLatency(node: NodeId): ReadLatency | undefined {
     return this.debts.get(node)?.readLatency;
   }

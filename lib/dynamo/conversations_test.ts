@@ -73,7 +73,7 @@ Deno.test("conversations: a peer is late when it is silent for four times as lon
   answer(10, 180);
   assert.deepEqual([180 + 320, 180 + 321].map(lateAt), [false, true], "it was silent for 80");
   answer(11, 340);
-  // The average of 80 moves an eighth of the way to 160.
+  // The usual silence moves an eighth of the way from 80 to 160, so it is 90, and the limit is 360.
   assert.deepEqual([340 + 360, 340 + 361].map(lateAt), [false, true]);
   conversations.takeCall(12);
   assert.equal(lateAt(10_000), false, "nothing is owed any more");

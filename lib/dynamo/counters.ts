@@ -1,45 +1,64 @@
-/** What a replica counts, for `/status`, `/metrics` and the bounds checker. */
+/** Defines a replica's statistics, for `/status`, `/metrics` and the simulator's checkers. */
 import type { DownCause } from "./gossip/down_cause.ts";
 import type { AntiEntropyState } from "./types/admin.ts";
 
+/** Counts of events since this node's start. */
 export interface Counters {
+  /** Admitted requests of this node's own clients that were answered without an error. */
   requestsServed: number;
+  /** Admitted requests of this node's own clients that were answered with an error. */
   requestsFailed: number;
+  /** Requests, forwarded ones included, that were refused because too much was in progress. */
   overloaded: number;
+  /** Attempts to forward a request. A request that is tried at two nodes counts twice. */
   forwards: number;
+  /** Read repairs that this node has begun, one for each stale replica. */
   readRepairs: number;
+  /** Calls of open conversations that the host reported as failed. Error replies do not count. */
   callsFailed: number;
-  /** Replicas that were silent for longer than `patienceMs`. */
+  /** Times that a get or put found a peer to be late, normally after `patienceMs`. */
   silences: number;
-  /** Times that no further node was asked in place of a late one, because of overload. */
+  /** Times that overload kept a request from asking a further node in place of a late one. */
   hedgesSkipped: number;
+  /** Reads and changes of single records that failed on the disk. Scans and saves do not count. */
   storageFailures: number;
+  /** Gossip rounds that this node has begun, one for each peer that it contacted. */
   gossipRounds: number;
+  /** Writes that this node has kept as a stand-in. Several writes of a key can share one hint. */
   hintsStored: number;
+  /** Hinted records that their target, or another owner in its place, has acknowledged. */
   hintsDelivered: number;
-  /** Anti-entropy exchanges that this node began and completed, and those that failed. */
+  /** Anti-entropy exchanges that this node began and completed. */
   exchanges: number;
+  /** Anti-entropy exchanges that this node began and could not complete. */
   exchangesFailed: number;
+  /** The total number of ranges in the anti-entropy exchanges that this node has begun. */
   treesCompared: number;
+  /** Keys that were reconciled with a peer in anti-entropy exchanges that this node began. */
   keysRepaired: number;
-  /** Tombstones that this node had removed from all owners. */
+  /** Tombstones that this node has removed from its disk in rounds of reaping that it led. */
   reaped: number;
-  /** Damaged records replaced from the other replicas. */
+  /** Damaged records that were repaired, from other nodes' copies or from this node's cache. */
   recovered: number;
-  /** Ranges that this node has taken over, and the keys that it copied for them. */
+  /** Transfers to this node that ended with the reply of another node as register writer. */
   rangesTaken: number;
+  /** Records that this node has fetched and merged, in transfers and in refills. */
   keysTaken: number;
-  /** Range registers that this node has advanced as their register writer. */
+  /** New registers that this node has published as a register writer. */
   rangesAdvanced: number;
-  /** Copies of former ranges that were dropped, as every owner holds them. */
+  /**
+   * Copies that this node, as a former owner or a stand-in, has begun to drop because every owner
+   * had confirmed them.
+   */
   orphansDropped: number;
 }
 
-/** What a node believes of a peer. */
+/** The failure detector's view of one peer. */
 export interface PeerHealth {
   readonly up: boolean;
+  /** The suspicion level. Null if gossip is off, or if the peer is not watched yet. */
   readonly phi: number | null;
-  /** Why it is believed down; null while it is believed up, or is not watched yet. */
+  /** Why the peer is believed down. Null if the peer is believed up, or is not watched yet. */
   readonly cause: DownCause | null;
 }
 
@@ -50,12 +69,12 @@ export interface ReplicaStats {
   readonly deadlines: number;
   readonly forwardsKnown: number;
   readonly recordsBusy: number;
-  /** Hints held, by target. */
+  /** The number of hints that this node holds for each target. */
   readonly hints: Readonly<Record<string, number>>;
-  /** The suspicion of every peer, null when gossip is off; and who is believed down. */
+  /** The failure detector's view of each peer. */
   readonly peers: Readonly<Record<string, PeerHealth>>;
   readonly antiEntropy: AntiEntropyState;
-  /** Keys with more siblings than `siblingsWarn`. */
+  /** Up to 100 keys that had at least `siblingsWarn` siblings after their last change here. */
   readonly crowdedKeys: readonly string[];
   readonly counters: Readonly<Counters>;
 }
@@ -89,7 +108,7 @@ export function newCounters(): Counters {
 
 const CROWDED_KEYS_MAX = 100;
 
-/** Remembers which keys have `from` siblings or more, up to a bound. */
+/** Remembers up to `CROWDED_KEYS_MAX` keys that have at least `from` siblings. */
 export class SiblingWatch {
   private readonly crowded = new Set<string>();
 

@@ -1,6 +1,7 @@
 /**
- * Routes the outcome of a disk access to the part that asked for it. `Outbox` remembers the user of
- * each access, and the table below says what that user does with each kind of outcome.
+ * Routes the outcome of a disk access to its *user*, the part of the replica that asked for it.
+ * `Outbox` remembers the user of each access, and `HANDLERS` says what each user does with each
+ * kind of outcome.
  */
 import type { Afterwards } from "./membership/registry.ts";
 import type { DiskUser } from "./outbox.ts";
@@ -17,7 +18,7 @@ type Handle<Kind extends Outcome> = (
   completions: StorageCompletions,
 ) => void;
 
-/** Every access can fail, so every user must handle a failure. */
+/** One user's handlers. Any disk access can fail, so the handler for failures is required. */
 type DiskHandler =
   & { readonly [Kind in Success]?: Handle<Kind> }
   & { readonly "storage-failed": Handle<"storage-failed"> };
@@ -25,12 +26,15 @@ type DiskHandler =
 const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
   "records": {
     "loaded": ({ node }, { id, record, full }, completions) =>
-      // A node without peers has refused no copy of an acknowledged write.
+      // A full disk may have refused a write that other nodes then acknowledged. A node without
+      // peers has no such writes, so it may report a key as absent even if its disk is full.
       completions.handle(
         node.records.onLoaded(id, record, node.out, node.peers.length > 0 ? full : undefined),
       ),
     "stored": ({ node }, { id, writes = 0 }, completions) => {
-      // Only records count. If saving the lives of peers counted, peers would save in turn, for ever.
+      // Only the store of a record updates the count of writes that gossip reports. Peers save that
+      // count with their membership. If such a save raised their own reported counts, the nodes
+      // would keep each other saving for ever.
       node.writes = Math.max(node.writes, writes);
       completions.handle(node.records.onStored(id, node.out));
     },
@@ -44,7 +48,7 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
     },
     "storage-failed": ({ node, acts }) => {
       node.registry.onSaveFailed();
-      // If nothing else is in progress, only this wake-up repeats the save.
+      // If nothing else is in progress, only this wake-up retries the save of the membership.
       acts.wake();
     },
   },
@@ -94,7 +98,7 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
   },
   "listing": {
     "scanned": afterDamageCheck(({ damagedRecords, listings }, page, damage) => {
-      // A client waits for these records, so their repair does not wait for the scrub.
+      // A client's listing needs the damaged records, so repair them without waiting for a scrub.
       for (const key of damage.keys) damagedRecords.recoverAfterPause(key);
       listings.scans.onScanned(page);
     }),
@@ -113,18 +117,22 @@ export function onDiskEvent(
 ): void {
   const user = parts.node.out.takeDiskUser(event.id);
   const handle = HANDLERS[user][event.kind] as Handle<Outcome> | undefined;
-  // An access of an earlier boot in the same process may end now, and has no handler.
+  // A scan from an earlier boot in the same process can end during this boot. Its id is unknown, so
+  // its user defaults to "records", which has no handler for scans.
   handle?.(parts, event, completions);
 }
 
-/** The records of a page that cannot be read. */
+/** The records in a scanned page that could not be read. */
 interface Damage {
   readonly keys: readonly string[];
-  /** False while peers are being asked for the keys of further damaged records. */
+  /** False if the page has damaged records whose keys are unreadable and not yet looked up. */
   readonly areKeysKnown: boolean;
 }
 
-/** Starts the repair of the damaged records in a page, and then passes the page to `handle`. */
+/**
+ * Wraps the handler of a scan with the treatment of damaged records. The wrapper rewrites each
+ * damaged record that is still cached, notes the others for repair, and tells the Merkle trees.
+ */
 function afterDamageCheck(
   handle: (parts: Parts, page: Event & { kind: "scanned" }, damage: Damage) => void,
 ): Handle<"scanned"> {

@@ -1,7 +1,8 @@
-/** What a replica's deadlines are for: `Replica` hands each to the part that it concerns. */
+/** Lists the kinds of a replica's deadlines. `Replica.onTimer` passes each kind to its part. */
 import type { Micros } from "./types/ids.ts";
 
 export type Due =
+  /** The next tick of one kind of periodic work. */
   | {
     readonly kind:
       | "gossip"
@@ -13,14 +14,15 @@ export type Due =
       | "era"
       | "membership";
   }
-  /** The answers that a read waits for are late: it asks replicas that it has held back. */
+  /** The replies to a read are late, so the read should ask the replicas that it held back. */
   | { readonly kind: "read-late"; readonly conversation: number }
-  /** A call's timeout. */
+  /** The timeout of a single call. If the call is still open, its conversation times out. */
   | { readonly kind: "call-silent"; readonly conversation: number; readonly call: number }
-  /** Silent replicas are passed over; `timeout`: the conversation ends. */
+  /** At `patience`, a conversation checks for silent nodes. At `timeout`, its time is over. */
   | {
     readonly kind: "patience" | "timeout";
     readonly conversation: number;
     readonly endsAt: Micros;
   }
+  /** The time at which this node forgets the id and the outcome of a write forwarded to it. */
   | { readonly kind: "forget"; readonly requestId: string };

@@ -1,7 +1,4 @@
-/**
- * Input from outside is never an invariant: no assert stops the node, whatever a peer or disk
- * sends.
- */
+/** Tests that no assertion stops a node, whatever a peer or a disk sends it. */
 import assert from "node:assert/strict";
 import { IDS, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 import type { StoredRecord } from "./types/records.ts";
@@ -14,7 +11,7 @@ function version(actor: string, counter: number, seen: Version["clock"] = []): V
   return { value: "eA==", contentType: "", dot: [actor, counter], clock: seen, stampUs: 0 };
 }
 
-/** Siblings that no correct node sends. */
+/** Malformed lists of siblings, which no correct node sends. */
 const UNSOUND: Readonly<Record<string, Siblings>> = {
   unsorted: [version("b", 1), version("a", 1)],
   "one dot twice": [version("a", 1), version("a", 1)],

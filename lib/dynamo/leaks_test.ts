@@ -1,4 +1,4 @@
-/** A node at rest keeps nothing of the work that it has done. */
+/** Tests that a node at rest keeps nothing in memory from the work that it has finished. */
 import assert from "node:assert/strict";
 import { ReapCluster } from "../../tests/core/reap_cluster.ts";
 import { ReplicaCluster } from "../../tests/core/replica_cluster.ts";
@@ -21,13 +21,13 @@ const CONFIG = {
 };
 const KEYS = Array.from({ length: 3 }, (_, i) => `k${i}`);
 
-/** Entries of all collections in the state of a replica. */
+/** Counts the entries of all objects and collections that can be reached from `value`. */
 function entriesIn(value: unknown, seen = new Set<unknown>()): number {
   if (typeof value !== "object" || value === null || seen.has(value)) return 0;
   seen.add(value);
-  // A cache with a limit of its own, and the numbers of trees.
+  // A ring's cache has its own limit, and typed arrays hold only the numbers of Merkle trees.
   if (value instanceof Ring || ArrayBuffer.isView(value)) return 0;
-  // What these have once needed they keep.
+  // `IdTable` and `EventQueue` keep their capacity when they empty, so count only their entries.
   if (value instanceof IdTable || value instanceof EventQueue) return value.size;
   const inside = value instanceof Map
     ? [...value.keys(), ...value.values()]
@@ -44,7 +44,7 @@ function pass(cluster: ReplicaCluster, ms: number): void {
   }
 }
 
-/** Every node writes, reads and deletes, with one of them down; then it gets what it missed. */
+/** Lets every node put, get and delete while the node `down` is down, and then lets it catch up. */
 function work(cluster: ReplicaCluster, down: string): void {
   cluster.down.add(down);
   let id = 0;
@@ -85,7 +85,8 @@ Deno.test("leaks: requests, hints and comparisons leave nothing in memory, wheth
     let calls = 0;
     cluster.answer = () => ++calls % 10 === 0 ? null : undefined;
     for (const id of IDS) work(cluster, id);
-    // In the end the nodes agree: how many versions they hold does not depend on the lost calls.
+    // A last round without lost calls makes the nodes agree, so that the number of versions does
+    // not depend on which calls were lost.
     cluster.answer = () => undefined;
     work(cluster, "n1");
     return IDS.map((id) => entriesIn(cluster.at(id).replica));
@@ -156,7 +157,7 @@ Deno.test("leaks: what a node remembers of a peer goes when the peer has left", 
   settle();
   node.step({ kind: "admin", id: 2, request: { method: "anti-entropy", exchange: { key: KEY } } });
   settle();
-  // The peer is down for a moment, and its hints are looked at; then it is back.
+  // The peer is down for a moment, during which its hints are checked, and then it comes back.
   node.step({ kind: "client", id: 1, request: { method: "get", key: KEY } });
   const call = node.calls("replica.get").find(({ to }) => to === leaving);
   node.step({ kind: "call-failed", id: call?.id ?? 0, undelivered: true, reason: "" });
@@ -241,7 +242,10 @@ Deno.test("leaks: however often the ring changes, one look at it is scheduled at
   assert.equal(node.replica.stats().deadlines, deadlines);
 });
 
-/** Lets a node take a token and give it back, while calls fail; entries of each replica then. */
+/**
+ * Lets a node take a token and give it back, twice, while some calls fail. Returns the number of
+ * entries in each replica's state afterwards.
+ */
 function sizesAfterMoves(cluster: ReplicaCluster, change: (isTaken: boolean) => MembershipState) {
   let calls = 0;
   for (const isTaken of [true, false, true, false]) {
@@ -286,7 +290,7 @@ for (const partitioning of ["equal-partitions", "random-tokens"] as const) {
     const change = (isTaken: boolean): MembershipState => {
       last++;
       const token = { position, owner: isTaken ? taker : owner, epoch: last };
-      // Two tokens, so that a range also begins where none ever did before.
+      // The node gets two new tokens, so that one range begins at a position that is new.
       const drawn = isTaken ? [...own, within(`${last}`), within(`${last}8`)] : own;
       return partitioning === "equal-partitions"
         ? { members: [], tokens: [token], registers: [] }

@@ -1,4 +1,4 @@
-/** A cluster of one node: nobody can confirm, repair or replace anything. */
+/** Tests a cluster of one node, which has no peer to confirm, repair or replace anything. */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../random/seeded.ts";
 import { Replica } from "./replica.ts";
@@ -9,7 +9,7 @@ import type { Effect, Event } from "./types/events.ts";
 
 const KEY = "greeting";
 
-/** The node after a restart; a step's effects are returned. */
+/** Returns a restarted node, the effects of its start, and a function that runs a step. */
 function restarted(dataId = "d1") {
   const config = clusterConfig({ n: 1, r: 1, w: 1 });
   const members = [{ id: "n1", url: "http://n1", weight: 1, dataId: "d1" }];

@@ -1,6 +1,6 @@
 /**
- * Holds what the parts of a replica share: its identity, its data and its view of the cluster. Each
- * shared operation belongs to an object with one subject, such as those in `context/`.
+ * Holds what the parts of a replica share: its identity, its data and its view of the cluster.
+ * Operations that several parts need belong to small objects, such as those in `context/`.
  */
 import { Conversations } from "./conversations.ts";
 import { Actors } from "./context/actors.ts";
@@ -53,11 +53,14 @@ export class NodeContext {
   readonly disk: DiskLatency;
   readonly recovery: Recovery;
   readonly removal: Removal;
-  /** The last known life of each peer: it tells a peer that has started on an older disk. */
+  /** The last known life of each peer, which exposes a peer that restarts on an older disk. */
   readonly lives: PeerLives;
-  /** How many changes the disk has durably taken. */
+  /** The disk's count of durable changes, as of the boot or the latest store of a record. */
   writes: number;
-  /** This start's number: durable before peers hear of it, and above any that they remember. */
+  /**
+   * This boot's incarnation, as saved on the disk. Recovery raises and saves the incarnation if a
+   * peer remembers an equal or higher one from another boot.
+   */
   incarnation: number;
   readonly counters = newCounters();
   readonly actors: Actors;
@@ -106,18 +109,19 @@ export class NodeContext {
     return this.membership.isActive(this.self);
   }
 
-  /** Whether the disk has nothing from a cluster's past, so that it fits any timeline. */
+  /** True if the disk holds nothing from a cluster's past, so the node can join any timeline. */
   get hasEmptyDisk(): boolean {
     const { boot, lives, membership, peers, recovery: { trust: { age } } } = this;
     const isUnused = age === "blank" || (age === "first" && this.writes === boot.writes);
-    // A node that waits to be admitted stores no key, but remembers the members' lives from gossip.
-    // After a restore, those lives would make the snapshots look like older copies.
+    // A disk that remembers a member's life is not empty, even if it has no key. For example, a
+    // node that waits to be admitted learns lives from gossip. After a restore, those lives would
+    // make the snapshots look like rolled-back disks.
     const hasMet = (id: NodeId, life = lives.of(id)): boolean =>
       life !== null && life.dataId === membership.entry(id)?.member.dataId;
     return isUnused && membership.era === 0 && !peers.some((id) => hasMet(id));
   }
 
-  /** The other members that may hold data. */
+  /** The other members of the cluster, including those that are still leaving. */
   get peers(): readonly NodeId[] {
     return this.membership.peers;
   }

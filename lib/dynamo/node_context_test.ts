@@ -1,4 +1,4 @@
-/** What a node keeps of its peers and of time, whatever it works on. */
+/** Tests the state that all parts of a node share, such as its view of peers and its deadlines. */
 import assert from "node:assert/strict";
 import { IDS, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 import { Membership } from "./membership/membership.ts";

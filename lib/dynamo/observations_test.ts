@@ -1,4 +1,4 @@
-/** What a node reports of itself while it serves: observations and counters. */
+/** Tests the observations and counters that a node reports while it serves requests. */
 import assert from "node:assert/strict";
 import { IDS, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 import type { Siblings } from "./versions/versions.ts";

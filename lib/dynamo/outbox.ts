@@ -1,4 +1,4 @@
-/** Sends the effects of a step to the host, with the ids under which their outcomes come back. */
+/** Passes the effects of a step to the host, and assigns the ids that identify their outcomes. */
 import type { MembershipDocument } from "./membership/membership_state.ts";
 import type { Position } from "./ring/position.ts";
 import type { DiskState } from "./types/boot.ts";
@@ -13,14 +13,14 @@ import type { HintChange, KeyPlace, StoredRecord } from "./types/records.ts";
 import { assert } from "./util/assert.ts";
 import { IdTable } from "./util/id_table.ts";
 
-/** Between steps there is no sink: a replica must not cause effects then. */
+/** The sink between steps. It throws, because a replica may cause effects only during a step. */
 const NOWHERE: EffectSink = {
   push: ({ kind }) => {
     throw new Error(`A replica asks for '${kind}' outside a step`);
   },
 };
 
-/** The part of a replica that has asked for a disk access. `disk_handlers.ts` has a row for each. */
+/** The part of a replica that asked for a disk access. `disk_handlers.ts` has its handlers. */
 export type DiskUser =
   | "records"
   | "registry"
@@ -36,44 +36,47 @@ export type DiskUser =
   | "disk-age";
 
 export class Outbox {
-  /** The time of the step under way. */
+  /** The time of the current step, or of the last step while none is running. */
   now: Micros = 0;
   private effects: EffectSink = NOWHERE;
   private lastId = 0;
-  /** Who has sent each request that has no answer yet: a peer, or null for clients and operators. */
+  /** The sender of each unanswered request: a peer's id, or null for a client or an operator. */
   private readonly unanswered = new IdTable<NodeId | null>();
-  /** The user of each open scan or save. Accesses to single records, by far the most, are left out. */
+  /**
+   * The part that waits for each open scan or save. Accesses to single records are by far the most
+   * frequent and have no entry, so an unknown id is taken to belong to "records".
+   */
   private readonly diskUsers = new IdTable<DiskUser>();
 
   constructor(private readonly sender: { readonly timeline: number } = { timeline: 0 }) {}
 
-  /** All ids to come are above this one. */
+  /** Makes all further ids greater than `id`. */
   startIdsAbove(id: number): void {
     this.lastId = id;
   }
 
-  /** Sends effects to the caller's sink for one step at `now`. */
+  /** Begins a step at `now`. Until `close` is called, all effects go to `effects`. */
   open(now: Micros, effects: EffectSink): void {
     this.now = now;
     this.effects = effects;
   }
 
-  /** Forgets the sink: a clone of the replica must not share it. */
+  /** Ends the step and forgets the host's sink, which a clone of the replica must not share. */
   close(): void {
     this.effects = NOWHERE;
   }
 
-  /** True if somebody reads how each replica took part in a request. */
+  /** True if the host wants observations to say how each replica took part in a request. */
   get isWatched(): boolean {
     return this.effects.isWatched !== false;
   }
 
-  /** `progress` is called only if the host wants to know. */
+  /** Reports a finished request to the host. Calls `progress` only if the host wants the report. */
   concluded(progress: () => RequestProgress): void {
     this.effects.concluded?.(progress());
   }
 
-  /** Returns `refuses`, the verdict of a guard, and lets the host count it: see `guards.ts`. */
+  /** Returns a guard's verdict unchanged, and reports a refusal to the host (`types/guards.ts`). */
   guard(name: Guard, refuses: boolean): boolean {
     if (refuses) this.effects.guarded?.(name);
     return refuses;
@@ -94,12 +97,12 @@ export class Outbox {
     return timeline === 0 ? message : { ...message, timeline };
   }
 
-  /** A request has come in, and is to be answered once. */
+  /** Registers an incoming request, which `respond` may then answer once. */
   accept(id: number, from: NodeId | null = null): void {
     assert(this.unanswered.set(id, from), "requests under way have ids of their own", id);
   }
 
-  /** The peer that has sent the request; null for a client or an operator. */
+  /** Returns the peer that sent an unanswered request; null for a client or an operator. */
   askerOf(id: number): NodeId | null {
     return this.unanswered.get(id) ?? null;
   }
@@ -167,7 +170,7 @@ export class Outbox {
     return id;
   }
 
-  /** Scans past every cache. */
+  /** Starts a scan that bypasses all caches, so that it finds damage on the disk itself. */
   scanDisk(
     user: DiskUser,
     range: { readonly from?: Position; readonly to?: Position },

@@ -1,4 +1,4 @@
-/** The parts of a replica, each with one concern of the paper, over one shared context. */
+/** Creates the parts of a replica, one for each concern. All parts share one `NodeContext`. */
 import { GossipDriver } from "./gossip/gossip_driver.ts";
 import { Listings } from "./listing/listings.ts";
 import { MembershipActs } from "./membership/membership_acts.ts";

@@ -1,7 +1,7 @@
 /**
- * Every call between nodes: which messages of the WARS model it consists of, and which part of the
- * replica answers it. The types of `types/peer_messages.ts` say what is asked and answered; a method
- * that has no entry here does not compile, nor does one without validation in `nodes/rpc`.
+ * Lists the methods that nodes call on each other, and the part of the replica that answers each.
+ * `types/peer_messages.ts` defines the requests and replies. A method is a type error unless it has
+ * both an entry in this file and a validator in `nodes/rpc`.
  */
 import type { Parts } from "./parts.ts";
 import type { Change } from "./records/record_changes.ts";
@@ -11,9 +11,9 @@ import type { NodeId } from "./types/ids.ts";
 import type { PeerMethod, PeerRequest, RequestOf } from "./types/peer_messages.ts";
 
 /**
- * The legs of a call's request and reply (PBS, VLDB 2012, section 4.1): W and A are a write's request
- * to a replica and its acknowledgement, R and S a read's request and response. All other calls are
- * neither.
+ * The names of a call's request and reply in the WARS model (PBS, VLDB 2012, section 4.1). W is a
+ * write's request to a replica, and A is the acknowledgement. R is a read's request, and S is the
+ * response. The simulator picks a message's latency by this name.
  */
 type CallLegs = typeof WRITE | typeof READ | typeof OTHER;
 
@@ -24,12 +24,18 @@ const OTHER = ["other", "other"] as const;
 interface PeerMethodEntry<M extends PeerMethod> {
   readonly legs: CallLegs;
   /**
-   * How the method treats removed nodes, as callers and as receivers. By default they are refused,
-   * because what they hold may have been deleted and forgotten since. `answered`: it lets them learn
-   * of their removal. `refused-there`: the part that answers it refuses them.
+   * By default, a call is refused if its caller or its receiver was removed, because a removed node
+   * may hold values whose tombstones have been reaped. A receiver that waits for a restore, or
+   * whose disk may be outdated, refuses too. A method can be exempt from this check:
+   *
+   * - `answered`: the call reaches its handler, so that a node can learn of its own removal.
+   * - `refused-there`: the method's handler makes the check itself.
    */
   readonly removed?: "answered" | "refused-there";
-  /** Its answer tells what the disk holds, which may be too old to be told: see `disk_age.ts`. */
+  /**
+   * True if the reply reveals the disk's records. A restarted node refuses such a call while its
+   * disk may still turn out to be outdated: see `Recovery.withholdsFrom`.
+   */
   readonly showsDisk?: true;
   answer(parts: Parts, id: number, request: RequestOf<M>, from: NodeId): void;
 }
@@ -44,7 +50,8 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
   },
   "forward": {
     legs: OTHER,
-    // A write has to be refused together with its copies, which may come after its sender's return.
+    // `ForwardDriver` must remember that it refused a removed node's write. Otherwise it would
+    // carry out a duplicate that arrives after the sender has been admitted again.
     removed: "refused-there",
     answer: ({ forwardDriver }, id, request, from) => forwardDriver.onForwarded(id, from, request),
   },
@@ -125,7 +132,7 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
   },
 };
 
-/** Answers a peer's call, or hands it to the part that will. */
+/** Passes a peer's call to the handler of its method, unless the call must be refused. */
 export function answerPeer(parts: Parts, id: number, from: NodeId, request: PeerRequest): void {
   const { node, recoveryDriver } = parts;
   if (!recoveryDriver.timelines.admit(id, from, request)) return;
@@ -174,7 +181,7 @@ function onReplicaPut(
   id: number,
   request: RequestOf<"replica.put">,
 ): void {
-  // Other nodes never ask a non-member which records it has, so it must not keep any.
+  // Reaping asks only members for their copies of a key, so a non-member must not keep any.
   const mayKeep = request.hintFor === undefined
     ? node.ownership.isPrimaryOf(request.key)
     : node.isMember;

@@ -5,7 +5,7 @@ import type { PeerRequest } from "./types/peer_messages.ts";
 const LIFE = { dataId: "d1", incarnation: 1, bootNumber: 0, writes: 0 };
 const NO_CHANGE = { members: [], tokens: [], registers: [] };
 
-/** A replica that knows that n5 was removed. */
+/** Returns a replica that knows that n5 was removed. */
 function afterRemoval(): ReplicaHarness {
   const bench = new ReplicaHarness("n1");
   const known = bench.replica.membership.entry("n5");

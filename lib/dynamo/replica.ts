@@ -1,10 +1,10 @@
 /**
- * A Dynamo node, as a pure state machine: `step` takes one event and appends the effects it asks
- * for. It reads no clock, draws no randomness of its own and does no I/O, so the same code runs
- * under `nodes/host/host.ts` as a process, in the simulator, and in a browser.
+ * Implements a Dynamo node as a pure state machine: `step` takes one event and appends the effects
+ * that the host must carry out. A replica reads no clock, does no I/O, and is given its random
+ * numbers. So the same code runs in a node process, in the simulator and in a browser.
  *
- * This file is the front door. `Parts` has one object for each concern of the paper. `ReplyDispatch`
- * routes replies and deadlines to the parts, and `disk_handlers.ts` routes the disk's answers.
+ * `Parts` has one object for each concern of the paper. `ReplyDispatch` routes replies and timeouts
+ * to the parts, `peer_methods.ts` routes peers' calls, and `disk_handlers.ts` routes disk events.
  */
 import type { Origin } from "./conversations.ts";
 import type { PeerHealth, ReplicaStats } from "./counters.ts";
@@ -37,10 +37,10 @@ import type { StoredRecord } from "./types/records.ts";
 import { assert } from "./util/assert.ts";
 import type { Versioning } from "./versions/versions.ts";
 
-/** A timer so late was set under another clock. */
+/** A timer that is more overdue than this is set again, because the clock may have jumped. */
 const OVERDUE_US = 50_000;
 
-/** What a node does by itself, and a removed one does not. */
+/** The periodic work that pauses while the node is removed or its disk may not be used. */
 const OWN_WORK: ReadonlySet<Due["kind"]> = new Set<Due["kind"]>([
   "gossip",
   "handoff",
@@ -58,7 +58,7 @@ export class Replica {
   private readonly completions: StorageCompletions;
   private wake: { readonly id: number; readonly at: Micros } | null = null;
 
-  /** `rules` replaces the configured mode's versioning: for studying what broken rules do. */
+  /** `rules` overrides the configured versioning, so that the simulator can run broken rules. */
   constructor(initialConfig: InitialClusterConfig, random: Random, boot: Boot, rules?: Versioning) {
     this.initialConfig = initialConfig;
     this.node = new NodeContext(initialConfig, random, boot, rules);
@@ -76,17 +76,16 @@ export class Replica {
     return this.node.config;
   }
 
-  /** Who holds what now, as this node knows. */
+  /** This node's current view of the ring and of each range's owners. */
   get ring(): Ring {
     return this.node.ring;
   }
 
-  /** Who belongs to the cluster, as this node knows. */
   get membership(): Membership {
     return this.node.membership;
   }
 
-  /** Takes one event at `now` and pushes to `effects` what the host is to do, in order. */
+  /** Handles one event at `now`, and pushes to `effects` what the host must do, in order. */
   step(now: Micros, event: Event, effects: EffectSink): void {
     const { out } = this.node;
     out.open(now, effects);
@@ -135,17 +134,14 @@ export class Replica {
     out.close();
   }
 
-  /**
-   * Whether clients may ask: not while the node checks with its peers for the first time after a
-   * start.
-   */
+  /** True if clients may send requests. False while the roll call of peers is `blocking`. */
   get isReady(): boolean {
     return this.node.recovery.isReady;
   }
 
   /**
-   * Why this node serves nothing, if it waits for a restore or its disk seems outdated; otherwise null.
-   * For the latter, the observation `disk-outdated` follows when the other owners have answered.
+   * Why the node serves nothing, if it waits for a restore or its disk seems outdated; else null.
+   * If peers confirm that the disk is outdated, the node emits the observation `disk-outdated`.
    */
   get diskSuspicion(): string | null {
     return this.node.recovery.suspicion;
@@ -161,17 +157,17 @@ export class Replica {
     return this.node.recovery.restoring;
   }
 
-  /** The name of a restore for which members have waited for this node in vain; null if there is none. */
+  /** The name of a restore that a member waits for but this node was not started with, or null. */
   get missedRestore(): string | null {
     return this.parts.recoveryDriver.restore.missed;
   }
 
-  /** Whether the peer gets nothing from this disk yet, as it has not told its era since the start. */
+  /** True if the peer may not read this node's records yet, because the disk may be outdated. */
   withholdsFrom(peer: NodeId): boolean {
     return this.node.recovery.withholdsFrom(peer);
   }
 
-  /** Why nobody may read this disk, which may hold keys that were deleted since; otherwise null. */
+  /** Why the disk must not be exported, as when it may hold deleted values; null if it may be. */
   get whyDiskWithheld(): string | null {
     const { removal, recovery, self } = this.node;
     return removal.whyRefused(null)?.message ??
@@ -180,13 +176,13 @@ export class Replica {
         : null);
   }
 
-  /** The starts of this node's ranges that are lost, as far as it knows: see `holdings.ts`. */
+  /** The start of each range of this node that it knows to be lost: see `recovery/holdings.ts`. */
   get lostRanges(): Position[] {
     // An empty disk that waits for a restore has not asked any owner for its ranges yet.
     return this.restoring === null ? this.parts.recoveryDriver.copying.lost : [];
   }
 
-  /** Whether this node may have more keys than it owns, because ranges move. */
+  /** True if this node may hold keys of ranges that it is about to own or has handed over. */
   get movesKeys(): boolean {
     return this.parts.acts.movesKeys;
   }
@@ -202,7 +198,7 @@ export class Replica {
       .map(({ start, end }) => ({ start, end }));
   }
 
-  /** The membership as the disk knows it: what may be told to others. */
+  /** The membership as it is saved on the disk. Only this view may be sent to other nodes. */
   get durableMembership(): MembershipState {
     return this.node.registry.durable.state;
   }
@@ -211,43 +207,43 @@ export class Replica {
     return this.node.requests.underWay(now);
   }
 
-  /** This start of the node, as peers are told of it. */
+  /** The life that this node reports to its peers. */
   get life(): Life {
     return this.parts.recoveryDriver.disk.life;
   }
 
-  /** The last life of a peer that it has heard of. */
+  /** Returns the last life of the peer that this node has heard of, or null if there is none. */
   remembers(peer: NodeId): Life | null {
     return this.node.lives.of(peer);
   }
 
-  /** Whether its data counts as complete, and what it waits for. */
+  /** The state of this node's recovery: whether its disk is settled, and what it waits for. */
   get recovery(): RecoveryState {
     return this.parts.recoveryDriver.state;
   }
 
-  /** Whether gossip says that the peer's disk is being refilled, and so is not trusted for reads. */
+  /** True if gossip says that the peer's disk is being refilled. */
   isRefilling(peer: NodeId): boolean {
     return this.parts.gossipDriver.statusOf(peer) === "recovering";
   }
 
-  /** Whether the node is a peer that is believed down. */
+  /** True if `peer` is another member, and this node believes that it is down. */
   suspects(peer: NodeId): boolean {
     return this.node.peers.includes(peer) && !this.node.liveness.isUp(peer);
   }
 
-  /** The number of hints by the node that they are for. */
+  /** The number of hints that this node holds for each target. */
   get hintCounts(): [NodeId, number][] {
     const { hints } = this.node;
     return hints.targets().map((node) => [node, hints.countFor(node)]);
   }
 
-  /** The latest heartbeat of a node, also of this one, that gossip has brought; 0 if none. */
+  /** Returns the latest known heartbeat of a peer or of this node; 0 if none is known. */
   heartbeatOf(node: NodeId): number {
     return this.parts.gossipDriver.heartbeatOf(node);
   }
 
-  /** Whether no range is being moved and no copy of a former range is left. */
+  /** True if no range is moving, no orphaned copy is left, and recovery has nothing to do. */
   get isAtRest(): boolean {
     return this.parts.acts.isAtRest && this.parts.recoveryDriver.isAtRest;
   }
@@ -256,7 +252,7 @@ export class Replica {
     return this.parts.reaping.hasRounds;
   }
 
-  /** The conversations and periodic scans under way. Each has a name that no later one gets. */
+  /** The names of the open conversations and periodic scans. No name is used twice in one boot. */
   get workUnderWay(): string[] {
     const { conversations, trees } = this.node;
     const scans = [trees.checkScan, this.parts.reaping.scan].filter((id) => id !== null);
@@ -266,32 +262,31 @@ export class Replica {
     ];
   }
 
-  /** Client requests in progress. */
+  /** The number of requests from this node's own clients that are admitted and not yet answered. */
   get requestsInFlight(): number {
     return this.node.requests.inFlight;
   }
 
-  /** How many of them it admits at present. */
+  /** How many client requests may be in progress at once. The limit can fall while ranges move. */
   get requestsLimit(): number {
     return Math.min(this.config.requestsMax, this.node.requests.transferShare.limit);
   }
 
-  /** Conversations with peers in progress. */
   get conversationsOpen(): number {
     return this.node.conversations.size;
   }
 
-  /** The Merkle trees of this node's ranges, to be read only. */
+  /** The Merkle trees of this node's ranges. Callers must not change them. */
   get trees(): Pick<TreeKeeper, "ready" | "isSure" | "ranges" | "tree"> {
     return this.node.trees;
   }
 
-  /** Whether the record counts in the Merkle trees: a tombstone that is about to go does not. */
+  /** True if the Merkle trees include the record. They omit marked tombstones and lost records. */
   isCompared(record: StoredRecord): boolean {
     return this.node.tombstones.visible([record]).includes(record);
   }
 
-  /** Figures for people and for the bounds checker. They take time to gather. */
+  /** Returns statistics for operators and checkers. The cost grows with the number of peers. */
   stats(): ReplicaStats {
     const { requests, conversations, deadlines, forwards, records, counters } = this.node;
     const isSound = Object.values(counters).every((count) => count >= 0);
@@ -342,7 +337,10 @@ export class Replica {
     if (config.scrubIntervalMs !== 0) antiEntropy.onScrubTick();
   }
 
-  /** A restore waits for every member, so one that will not come can be removed meanwhile. */
+  /**
+   * True if the node accepts an operator's request in its present state. A restore waits for all
+   * members, so during a restore the operator must be able to remove one that will never start.
+   */
   private takesOrder(order: AdminRequest): boolean {
     if (this.restoring === null) return this.diskSuspicion === null;
     if (order.method === "membership.plan") return order.act.kind === "remove";
@@ -374,7 +372,7 @@ export class Replica {
     let due = deadlines.takeDue(out.now);
     while (due !== undefined) {
       if (this.node.removal.isOut && OWN_WORK.has(due.kind)) {
-        // It rests, and goes on should it turn out to be a member after all.
+        // Postpone the work instead of dropping it, because the node may take part again later.
         deadlines.add(out.now + REST_MS * MICROS_PER_MS, due);
         due = deadlines.takeDue(out.now);
         continue;
@@ -425,12 +423,13 @@ export class Replica {
     }
   }
 
-  /** The host keeps one timer: at the next deadline. */
+  /** Sets the host's only timer to the next deadline, unless the timer already fires by then. */
   private armTimer(): void {
     const { deadlines, out } = this.node;
     if (deadlines.next === undefined) return;
     const at = Math.max(deadlines.next, out.now);
-    // A timer runs for a duration: if the clock was set meanwhile, it may ring long after its moment.
+    // A host's timer measures a duration. If the clock jumps forward, the timer fires long after
+    // its deadline, so an overdue timer is replaced.
     const overdue = this.wake !== null && out.now - this.wake.at > OVERDUE_US;
     if (this.wake !== null && this.wake.at <= at && !overdue) return;
     this.wake = { id: out.timer(at), at };

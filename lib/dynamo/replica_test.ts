@@ -1,6 +1,6 @@
 /**
- * One replica, event by event: which effects it requests, and in which order. The simulator tests
- * whole clusters under faults.
+ * Tests one replica event by event: which effects it requests, and in which order. The simulator
+ * tests whole clusters under faults.
  */
 import assert from "node:assert/strict";
 import {
@@ -393,7 +393,7 @@ Deno.test("replica: answers to what it has not asked for change nothing", () => 
   const [self = "", other = ""] = new ReplicaHarness("n1").replica.ring.primariesOfKey(KEY);
   const node = new ReplicaHarness(self, config, { hints: [[other, 1]] });
   node.step({ kind: "start" });
-  // Copies of former ranges, hints, tombstones and trees are looked for, and requests are under way.
+  // Start scans for orphaned copies, hints, tombstones and trees, and leave a request open.
   const state = afterLeave(node.replica, self, self, true).state();
   node.asked(other, { method: "membership", state });
   node.step({ kind: "client", id: 1, request: { method: "get", key: KEY } });

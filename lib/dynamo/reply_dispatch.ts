@@ -1,7 +1,7 @@
 /**
- * Finds the conversation that an answer, a failed call or a passing deadline belongs to, and its
- * handler. What each of these tells the failure detector and the membership is decided here, for all
- * kinds of conversations.
+ * Routes each reply, failed call and timeout to the handler of its conversation. This file also
+ * passes what these events reveal to the failure detector and the membership, in the same way for
+ * all kinds of conversations.
  */
 import { handlerOf, type Silence } from "./conversation_handlers.ts";
 import type { Parts } from "./parts.ts";
@@ -21,7 +21,8 @@ export class ReplyDispatch {
     const { call, conversation } = taken;
     const handler = handlerOf(conversation);
     if (node.out.guard("answer-of-removed", node.membership.isGone(call.to))) {
-      // What a removed node has stored is lost, even if it is alive and has not heard of it.
+      // A removed node's copy must not count towards a quorum, even if that node is still running.
+      // So its reply is treated as a failed call.
       const reason = `${call.to} was removed from the cluster`;
       handler.onFailed(this.parts, conversation, { to: call.to, reason, undelivered: false });
       return;
@@ -33,18 +34,19 @@ export class ReplyDispatch {
       return;
     }
     node.conversations.keep(conversation, replyBytes(reply));
-    // A member on a directory that was removed refuses everything: others have to stand in for it.
+    // A member that runs on a removed data directory refuses requests with `removed`. Counting that
+    // as a refused call marks the member as down, so that stand-ins take its place.
     if (reply.status === "error" && reply.error.code === "removed") {
       node.liveness.onFailure(call.to, true);
     } else node.liveness.onAnswer(call);
     this.parts.recoveryDriver.onContact(call.to);
     if (reply.status === "error") this.learnFrom(reply.error);
-    // Requests are forwarded to the primary whose last read was the fastest.
+    // The coordinator choice `fastest` forwards to the owner whose last read was the quickest.
     if (conversation.coordinator.kind === "get") node.conversations.noteRead(call, node.out.now);
     handler.onReply(this.parts, conversation, reply, call.to);
   }
 
-  /** A refusal carries the range register that the sender of the request did not know. */
+  /** Merges the registers that a peer has sent with its refusal, such as with `wrong-owner`. */
   private learnFrom({ registers = [] }: DynamoError): void {
     this.parts.node.registry.learn({ members: [], tokens: [], registers });
   }
@@ -60,9 +62,7 @@ export class ReplyDispatch {
     handlerOf(conversation).onFailed(this.parts, conversation, { to, reason, undelivered });
   }
 
-  /**
-   * The timeout of one call in a conversation of many; the call may have been answered long ago.
-   */
+  /** Handles a single call's deadline. If the call is still open, its conversation times out. */
   onCallSilent(id: number, call: number): void {
     if (this.parts.node.conversations.isCallOpen(call)) this.onTimeout(id);
   }
@@ -73,8 +73,8 @@ export class ReplyDispatch {
   }
 
   /**
-   * A request has waited long enough for some replica. Each one that is asked in another's place has
-   * the same time, so the request is looked at again until it ends, at last for its timeout.
+   * Checks a conversation for silent nodes, and sets its next deadline. A stand-in can be silent
+   * too, so a request is checked repeatedly. The last deadline is the timeout at `endsAt`.
    */
   onPatienceOver(id: number, endsAt: Micros): void {
     const { node } = this.parts;

@@ -1,4 +1,4 @@
-/** What answers and silences mean, whichever conversation they belong to. */
+/** Tests what a node concludes from replies and silences, in any kind of conversation. */
 import assert from "node:assert/strict";
 import { changeBy, IDS, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 import { Membership } from "./membership/membership.ts";

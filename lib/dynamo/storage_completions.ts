@@ -15,7 +15,7 @@ export class StorageCompletions {
     this.siblingWatch = new SiblingWatch(node.config.siblingsWarn);
   }
 
-  /** Keys with many siblings. */
+  /** Returns up to 100 keys that have at least `siblingsWarn` siblings. */
   crowdedKeys(): string[] {
     return this.siblingWatch.keys();
   }
@@ -97,12 +97,13 @@ export class StorageCompletions {
     const { out } = this.node;
     this.parts.lostKeys.onChanged(key);
     this.siblingWatch.note(key, siblings.length);
-    // A tombstone beside a value is no conflict for a client: it reads one value.
+    // Only values count as siblings here: a client that reads a value and a tombstone sees one
+    // value.
     const values = valuesOf(siblings).length;
     if (values > 1) out.emit({ type: "siblings", key, count: values });
     const isHandOver = change.kind === "hint-done" || change.kind === "let-go";
     if (!isHandOver && (!("hintFor" in change) || change.hintFor === null)) this.noteForeign(key);
-    // The scan for orphaned replicas skips a damaged record, so it must look again after the repair.
+    // The scan for orphaned replicas skips damaged records, so it must run again after a repair.
     if (change.kind === "rewrite" || change.kind === "recover") this.noteLeftBehind(key);
     switch (change.kind) {
       case "write":
@@ -162,7 +163,7 @@ export class StorageCompletions {
         this.node.out.refuse(change.request, error);
         break;
       case "drop":
-        // The tombstone stays, and has its turn again.
+        // The tombstone may still be on the disk. If so, a later round of reaping finds it again.
         this.parts.reaping.answers.onDropped(change.drop);
         break;
       case "let-go":
@@ -170,11 +171,12 @@ export class StorageCompletions {
         this.noteLeftBehind(key);
         break;
       case "hint-done":
-        // The disk may have stored it nevertheless.
+        // The failed store may still have removed the hint, and so have left an orphaned copy.
         this.noteLeftBehind(key);
         break;
       case "rewrite":
-        // The tree has left the record out. Reading its leaf again leads to another try.
+        // The Merkle tree has left the damaged record out. This call makes the tree scan the
+        // record's leaf again, and that scan retries the rewrite.
         this.node.tombstones.onUnknownChange(key);
         break;
       case "recover":
@@ -184,14 +186,17 @@ export class StorageCompletions {
   }
 
   /**
-   * This node may hold a copy of a key that it no longer owns, such as a late write. The owners have
-   * to be asked whether they hold it.
+   * Looks for an orphaned copy after a change of the key, if the membership has ever changed. The
+   * key's range may have moved to other owners while the change was being stored.
    */
   private noteForeign(key: string): void {
     if (!this.node.membership.isInitial) this.noteLeftBehind(key);
   }
 
-  /** A copy without a hint is here, and keeps the key's tombstone from going if it is no owner's. */
+  /**
+   * Schedules a scan for orphaned copies if this node neither owns the key nor is about to. Until a
+   * non-owner has dropped its copy, the key's tombstone cannot be reaped.
+   */
   private noteLeftBehind(key: string): void {
     if (!this.node.ownership.isForeign(key)) return;
     this.parts.orphanedReplicas.onLeftBehind();

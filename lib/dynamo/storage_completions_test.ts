@@ -1,4 +1,4 @@
-/** What follows from a write that ends when its range has gone to others. */
+/** Tests a write whose store ends after its range has moved to other owners. */
 import assert from "node:assert/strict";
 import { afterLeave, KEY, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 
@@ -21,7 +21,7 @@ Deno.test("a write that ends after its range has moved leaves a copy that is loo
     const state = afterLeave(node.replica, FIRST, FIRST, true).state();
     node.asked(SECOND, { method: "membership", state });
     node.saved();
-    /** Looks through the disk until there is no reason to. */
+    /** Lets two seconds pass, answers each scan with an empty page, and counts the scans. */
     const looks = () => {
       let scans = 0;
       for (let ms = 0; ms < 2_000; ms += 50) {

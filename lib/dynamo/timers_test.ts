@@ -1,4 +1,4 @@
-/** A replica asks its host for one timer, at its next deadline. */
+/** Tests that a replica asks its host for one timer, at its next deadline. */
 import assert from "node:assert/strict";
 import { KEY, PUT, ReplicaHarness } from "../../tests/core/replica_harness.ts";
 
