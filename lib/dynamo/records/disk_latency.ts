@@ -1,8 +1,9 @@
 /**
- * Is the disk busy with clients? Background work waits while the 99th percentile of the last
- * minute's disk accesses is above a threshold (SOSP 2007, section 6.5). That percentile is above it
- * exactly when more than 1% of the accesses were slower, so two counts a second are enough. A disk
- * without recent accesses is not busy, however slow it was.
+ * Detects a busy disk, so that background work can yield to clients (SOSP 2007, section 6.5). The
+ * disk is busy while the 99th percentile of the last minute's sampled accesses is above a
+ * threshold. That is the case exactly if more than 1% of the samples were slower than the
+ * threshold, so two counts for each second are enough. A disk without recent samples is not busy,
+ * however slow it was.
  */
 import type { Micros } from "../types/ids.ts";
 import { IdTable } from "../util/id_table.ts";
@@ -10,9 +11,9 @@ import { IdTable } from "../util/id_table.ts";
 const SECONDS = 60;
 const MICROS_PER_SECOND = 1_000_000;
 const SLOW_SHARE = 0.01;
-/** The disk counts as unused after this many seconds. */
+/** The disk counts as idle after this many whole seconds without a timed access. */
 const IDLE_SECONDS = 2;
-/** One access in this many is timed. */
+/** An access is timed only if its id is a multiple of this number. */
 const SAMPLE_EVERY = 8;
 
 interface Second {
@@ -24,7 +25,7 @@ interface Second {
 const emptySecond = (at: number): Second => ({ at, accesses: 0, slow: 0 });
 
 export class DiskLatency {
-  /** The last minute, by the second in which an access ended. */
+  /** A ring buffer of the last minute's samples, by the second in which each access ended. */
   private readonly seconds = Array.from({ length: SECONDS }, () => emptySecond(-SECONDS));
   private readonly timed = new IdTable<Micros>();
 

@@ -30,7 +30,7 @@ Deno.test("disk: one access in eight is timed, and it is slow above the threshol
     };
     for (let i = 0; i < quick; i++) access(100);
     access(slowUs);
-    for (let i = 0; i < 50; i++) disk.onEnd(id, 100); // of accesses that nobody began
+    for (let i = 0; i < 50; i++) disk.onEnd(id, 100); // An end without a start is ignored.
     return disk.isBusy(SECOND);
   };
   assert.deepEqual([busyAfter(98, 50_001), busyAfter(99, 50_001)], [true, false], "1% is allowed");

@@ -1,9 +1,11 @@
 /**
- * The actors of records that this node has given away. A stand-in that writes a key again and again
- * would otherwise draw a new actor each time, and the key's clock would grow with every one.
+ * Remembers the actors of records that this node has removed from its disk. A stand-in removes a
+ * record after each handoff. If it drew a new actor for each later write of the key, the key's
+ * clock would grow every time.
  *
- * An actor may go on only in a write whose client has seen all that it wrote before: the new
- * version's dot promises that. A write without such a context draws a new actor.
+ * Without the record, the actor's next dot follows from the client's context alone. So an actor is
+ * reused only if that context covers all of the actor's earlier writes. Otherwise the write could
+ * repeat a dot, or cover writes that the client has not seen.
  */
 import type { Guarding } from "../types/guards.ts";
 import { type Actor, counterOf } from "../versions/clock.ts";
@@ -18,10 +20,10 @@ interface Former {
 export class FormerActors {
   private readonly byKey = new Map<string, Former>();
 
-  /** Beyond `keysMax`, the key that was given away first is forgotten. */
+  /** With more than `keysMax` keys, the key whose record was removed first is forgotten. */
   constructor(private readonly keysMax: number, private readonly out: Guarding) {}
 
-  /** The record with these siblings goes. */
+  /** Remembers the actor and its highest counter when a record with these siblings is removed. */
   note(key: string, siblings: Siblings, actor: Actor | undefined): void {
     this.byKey.delete(key);
     if (actor === undefined) return;
@@ -33,7 +35,10 @@ export class FormerActors {
     }
   }
 
-  /** The actor that may go on in a write with this context. It belongs to the new record then. */
+  /**
+   * Returns the key's former actor if `context` covers all of its writes, and otherwise undefined.
+   * The actor is forgotten in both cases, so that at most one new record gets it.
+   */
   take(key: string, context: CausalContext | null): Actor | undefined {
     const former = this.byKey.get(key);
     if (former === undefined) return undefined;

@@ -1,27 +1,28 @@
 /**
- * Hints: the nodes to which a stand-in has promised to deliver a record, and how many of them this
- * node holds (SOSP 2007, section 4.6).
+ * Counts this node's hints, and adds hints to records or removes them. A hint names a *target*: a
+ * node to which a stand-in has promised to deliver a record (SOSP 2007, section 4.6).
  */
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { Hint, HintChange, StoredRecord } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 
 /**
- * How many hints this node holds, by target. Bounded: a hint is refused rather than dropped later.
+ * Counts the hints on this node's disk, by target. At the limit, new hints are refused, so that no
+ * accepted hint ever has to be dropped.
  */
 export class HintBook {
   private readonly counts = new Map<NodeId, number>();
   private held = 0;
-  /** Accepted, and on their way to the disk. */
+  /** The number of hints that stores in progress will add. */
   private pending = 0;
-  /** Ended, and not yet counted off, as the disk has not answered. */
+  /** The number of hints that stores in progress will remove. `held` still includes them. */
   private ending = 0;
-  /** Hints ever added: tells whether any came since. */
+  /** The number of hints added since the start. A scan uses it to notice hints added meanwhile. */
   added = 0;
   private removed = 0;
   private readonly heldAtStart: number;
 
-  /** `most` hints may be held; what the disk held at the start is kept, even where it is more. */
+  /** `most` is the limit of hints. Hints that are on the disk at the start stay, even above it. */
   constructor(held: readonly (readonly [NodeId, number])[], private readonly most: number) {
     for (const [node, count] of held) this.counts.set(node, count);
     for (const count of this.counts.values()) this.held += count;
@@ -33,14 +34,14 @@ export class HintBook {
   }
 
   /**
-   * Whether one more hint may be accepted, beside `promised` that `expect` has not been told of
-   * yet.
+   * True if one more hint fits under the limit. `promised` is the number of hints that are accepted
+   * but have not been passed to `expect` yet.
    */
   hasRoom(promised = 0): boolean {
     return this.held + this.pending + promised < this.most;
   }
 
-  /** Nodes for which something is held, sorted. */
+  /** Returns the sorted ids of the nodes for which hints are held. */
   targets(): NodeId[] {
     return [...this.counts.keys()].toSorted();
   }
@@ -49,7 +50,7 @@ export class HintBook {
     return this.counts.get(node) ?? 0;
   }
 
-  /** The change is on its way to the disk. */
+  /** Records that a store which adds or removes hints has begun. `settleChange` must follow. */
   expect({ add = [], remove = [] }: HintChange): void {
     this.pending += add.length;
     this.ending += remove.length;
@@ -62,8 +63,9 @@ export class HintBook {
   }
 
   /**
-   * The change has reached the disk, or may have (`certain` is false): a store that failed may have
-   * been done, so its hints are counted until a scan says otherwise.
+   * Updates the counts when a store has ended. `certain` is false if the store failed, in which
+   * case it may still have reached the disk. Its new hints are then counted and its removals are
+   * not, so the counts can be too high until `settle` corrects them.
    */
   settleChange({ add = [], remove = [] }: HintChange, certain: boolean): void {
     this.pending -= add.length;
@@ -84,9 +86,13 @@ export class HintBook {
   }
 
   /**
-   * A scan has found no hint for the node, whatever was counted. But a scan may see the end of a hint
-   * before the disk has reported it. That hint would be counted off twice, the second time in place
-   * of a new one, which no run would then look for.
+   * Resets a target's count to 0, after a scan has found no hint for that target. Does nothing
+   * while any store is removing a hint, because of this race:
+   *
+   * 1. A store removes the last hint for n2, and a scan sees that before the store is reported.
+   * 2. The scan resets n2's count to 0. A new hint for n2 then raises the count to 1.
+   * 3. The first store is reported, and lowers the count to 0. Handoff never looks for the new
+   *    hint.
    */
   settle(node: NodeId): void {
     if (this.ending > 0) return;
@@ -118,13 +124,17 @@ export function withoutHint(record: StoredRecord, node: NodeId): StoredRecord {
   return left.length === 0 ? rest : { ...rest, hintFor: left };
 }
 
-/** Hints of the record that `stored` does not have. */
+/** Returns the number of hints that `record` has and `stored` lacks. */
 export function hintsBeyond(stored: StoredRecord | null, record: StoredRecord): number {
   if (record.hintFor === undefined || record.hintFor === stored?.hintFor) return 0;
   return record.hintFor.filter(({ node }) => stored === null || !hintOf(stored, node)).length;
 }
 
-/** How the hint index must change with the record; null where no hint does. `done` targets leave it. */
+/**
+ * Returns the change to the disk's index of hints when `after` replaces `before`; null if the hints
+ * are untouched and `done` is empty. A target in `done` is removed from the index unless `after`
+ * has a hint for it, even if `before` had none.
+ */
 export function hintChange(
   before: StoredRecord,
   after: StoredRecord,

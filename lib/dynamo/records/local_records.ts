@@ -1,11 +1,11 @@
 /**
- * A node's own records: reading them, and changing each by load, merge, store, one change of a key at
- * a time. Interleaved, two changes would both start from the same record and one would lose the
- * other's siblings.
+ * Reads and changes this node's own records. A change loads the record, modifies it and stores it.
+ * Each key has one such sequence at a time: two interleaved changes would start from the same
+ * record, and one would overwrite the other's siblings.
  *
- * Changes that arrive while a key is busy wait, and are then applied together in one store: the
- * hotter the key, the fewer its commits. They are data, not callbacks, so the state can be cloned;
- * their outcomes are handed back as {@link StorageCompletion}s.
+ * Changes that arrive while their key is busy wait, and are then applied together in one store. So
+ * a hot key needs fewer commits than it has writes. Changes are data instead of callbacks, so that
+ * a replica can be cloned. Their outcomes are returned as {@link StorageCompletion}s.
  */
 import type { Outbox } from "../outbox.ts";
 import { isWithin } from "../ring/ownership.ts";
@@ -38,14 +38,19 @@ const NO_SIBLINGS: Siblings = [];
 export class LocalRecords {
   private readonly reads = new IdTable<PendingRead>();
   private readonly versions: VersionChanges;
-  /** Idle ones too, up to a bound: dropping many at once is cheaper (`id_table.ts`). */
+  /**
+   * The work on each key that is being changed. Idle entries stay until `addWork` drops them all at
+   * once, because frequent deletions from a `Map` are costly: see `util/id_table.ts`.
+   */
   private works = new Map<string, Work>();
   private worksBusy = 0;
-  /** By the disk access that the work waits for. */
+  /** The work that waits for each open load or store, by the id of that disk access. */
   private readonly workOf = new IdTable<Work>();
   /**
-   * How the last store failed. Until one succeeds, nothing is sent before it is stored: each loss
-   * costs every key an actor.
+   * How the last store of a record failed; null if it succeeded. While this field is set, a write
+   * is sent to the replicas only after it is stored. The reason is that each failed store of a sent
+   * write retires all actors of this node, which lengthens clocks. The exceptions are writes that
+   * are buffered, and writes that no other node can coordinate.
    */
   storeFailure: StoreFailure | null = null;
 
@@ -57,17 +62,17 @@ export class LocalRecords {
     this.versions = new VersionChanges(versioning, bounds, owner);
   }
 
-  /** Keys being changed and reads under way, for `/status` and the bounds checker. */
+  /** The number of open reads plus the number of keys that are being changed. */
   get busy(): number {
     return this.reads.size + this.worksBusy;
   }
 
-  /** Whether a change of the key is under way. */
+  /** True if a change of the key is in progress. */
   isBusyWith(key: string): boolean {
     return (this.works.get(key)?.phase ?? "idle") !== "idle";
   }
 
-  /** Whether a key of the range is being changed. */
+  /** True if a change of any key in the range is in progress. */
   isBusyWithin(start: Position, end: Position): boolean {
     for (const { key, phase } of this.works.values()) {
       if (phase !== "idle" && isWithin(positionOf(key), start, end)) return true;
@@ -75,7 +80,7 @@ export class LocalRecords {
     return false;
   }
 
-  /** Keys of the range that other nodes may have in a version that is still being stored here. */
+  /** Returns the range's keys whose store is in progress, but was already sent or acknowledged. */
   keysSentWithin(start: Position, end: Position): string[] {
     const keys: string[] = [];
     for (const { key, sent } of this.works.values()) {
@@ -85,8 +90,9 @@ export class LocalRecords {
   }
 
   /**
-   * The records of a page as this node has heard of them: a scan may see a store before its end is
-   * known here.
+   * Returns a scanned page with the old siblings of each record whose store is still in progress. A
+   * scan can see a store before the store is reported. The Merkle trees apply the change when it is
+   * reported, and would apply it twice if the page already had the new siblings.
    */
   asHeard(records: readonly StoredRecord[]): readonly StoredRecord[] {
     if (this.worksBusy === 0) return records;
@@ -97,7 +103,7 @@ export class LocalRecords {
     });
   }
 
-  /** Records that are being kept for another node and are not on the disk yet. */
+  /** The number of waiting or applied changes with a hint that have not been answered yet. */
   get hintsBeingStored(): number {
     let sum = 0;
     for (const { waiting, applied } of this.works.values()) {
@@ -117,7 +123,7 @@ export class LocalRecords {
     this.owner.disk.onStart(id, out.now);
   }
 
-  /** Starts the change, or queues it behind those of the same key; false when the queue is full. */
+  /** Starts the change, or queues it if its key is busy. Returns false if the queue is full. */
   change(key: string, change: Change, out: Outbox): boolean {
     const work = this.works.get(key) ?? this.addWork(key);
     if (work.phase === "idle") {
@@ -143,7 +149,7 @@ export class LocalRecords {
     return work;
   }
 
-  /** Ends the work on the key: the next change starts with a fresh load. */
+  /** Marks the key as idle. The key's next change loads the record from the disk again. */
   private end(work: Work): void {
     const { key, position } = work;
     assert(this.works.get(key) === work, "a change ends once", key);
@@ -151,7 +157,7 @@ export class LocalRecords {
     this.worksBusy--;
   }
 
-  /** `full`: there is no record, and the disk would refuse one. */
+  /** Handles a finished load. `full` is set if there is no record and the disk would refuse one. */
   onLoaded(id: number, record: StoredRecord | null, out: Outbox, full?: true): StorageCompletion[] {
     this.owner.disk.onEnd(id, out.now);
     const waiting = this.reads.take(id);
@@ -223,7 +229,10 @@ export class LocalRecords {
     return { ...record, key, siblings };
   }
 
-  /** Applies all waiting changes and stores the result if it differs. Ends when nothing waits. */
+  /**
+   * Applies the key's waiting changes, and begins a store if they have changed the record.
+   * Otherwise completes the changes at once, and ends the work on the key.
+   */
   private advance(work: Work, out: Outbox, completions: StorageCompletion[]): StorageCompletion[] {
     while (work.waiting.length > 0) {
       const before = work.record;
@@ -244,7 +253,8 @@ export class LocalRecords {
   private save(work: Work, before: StoredRecord, out: Outbox): void {
     const { key, position, record } = work;
     const hints = hintChange(before, record, deliveredBy(work.applied));
-    // A hint may be delivered twice. Counted off twice, it would leave another one undelivered.
+    // The disk's index drops every delivered target, but the counts drop only hints that the record
+    // had. A hint can be delivered twice, and counting both would leave another hint undelivered.
     work.hints = hintChange(before, record, []);
     if (work.hints !== null) this.owner.hints.expect(work.hints);
     const isOver = record.hintFor === undefined && record.siblings.length === 0 && !record.isLost;
@@ -265,7 +275,8 @@ export class LocalRecords {
       case "merge":
         return this.versions.merge(work, change, out);
       case "recover":
-        // It is readable again, or gone. A stand-in keeps nothing that it is not asked to keep.
+        // The damaged record has become readable or has been removed. A node that does not own the
+        // key skips the merge, which could bring back a copy that it has handed over.
         if (!this.owner.ownership.isForeign(work.key)) {
           return this.versions.merge(work, change, out);
         }
@@ -288,7 +299,7 @@ export class LocalRecords {
         work.record = { ...work.record };
         return { change, context: null, refusal: null };
       case "hint-done":
-        // If the record has changed since it was sent, the target still lacks the rest.
+        // If the record has changed since it was sent, the hint stays: the target lacks the change.
         if (!out.guard("hint-changed", !sameSiblings(work.record.siblings, change.siblings))) {
           work.record = withoutHint(work.record, change.target);
         }
@@ -297,8 +308,10 @@ export class LocalRecords {
   }
 
   /**
-   * A read that began while this node owned the key counts as an owner's, however long the disk takes. It
-   * must still find the record. Reaping is not waited for: it asks again and again until the copy is gone.
+   * True if this node may drop its copy of the key: it neither owns the key nor is about to, and no
+   * read of the key is open. A read that began while this node owned the key counts as an owner's
+   * answer, so it must still find the record. Reads for reaping are ignored, because reaping asks
+   * again and again until the copy is gone.
    */
   private mayLetGo(key: string): boolean {
     for (const [, each] of this.reads.entries()) {
@@ -316,7 +329,7 @@ export class LocalRecords {
     const change = work.waiting.find((each) => each.kind === "recover");
     if (unreadable && change !== undefined) {
       work.waiting = work.waiting.filter((each) => each !== change);
-      // The actor is left out with the record that held it: the next write draws a new one.
+      // The damaged record's actor is unknown, so the key's next write draws a new actor.
       work.record = { key: work.key, siblings: change.siblings };
       if (!this.owner.ownership.isForeign(work.key)) work.record = markedIfEmpty(work.record);
       work.applied = [{ change, context: null, refusal: null }];
@@ -339,7 +352,8 @@ export class LocalRecords {
   ): StorageCompletion[] {
     const { key, waiting, sent } = work;
     if (work.hints !== null) this.owner.hints.settleChange(work.hints, false);
-    // Whether the disk has it is not known, so waiting changes start from a fresh load.
+    // The failed store may have reached the disk, so the waiting changes must load the record
+    // again.
     this.end(work);
     if (sent.length > 0) this.owner.actors.onSentLost();
     this.storeFailure = isFull ? "full" : "other";

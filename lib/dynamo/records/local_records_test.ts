@@ -1,4 +1,4 @@
-/** A node's own records, seen from outside: many keys at once, lost stores, and damage. */
+/** Tests a node's own records through its events: many keys at once, failed stores, and damage. */
 import assert from "node:assert/strict";
 import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { MerkleTree, recordDigest } from "../repair/merkle.ts";
@@ -76,7 +76,7 @@ Deno.test("records: a change that is under way is not forgotten, however many ha
   assert.equal(harness.one("store").record.siblings.length, 2);
 });
 
-/** A stand-in that is asked to keep a record for SECOND. */
+/** Asks the node to keep a record as a stand-in for `SECOND`, and returns any reply. */
 function keeping(harness: ReplicaHarness, siblings: Siblings) {
   const request = { method: "replica.put", key: KEY, siblings, purpose: "replicate" } as const;
   return harness.asked(FIRST, { ...request, hintFor: SECOND });
@@ -277,7 +277,7 @@ Deno.test("records: a hint that is found again after its delivery does not count
   harness.step({ kind: "start" });
   const places = [{ key: KEY, position: positionOf(KEY) }];
   harness.step({ kind: "hints-scanned", id: harness.one("scan-hints").id, places });
-  // It has gone since the scan, and the hint that is counted is of another key.
+  // The record was removed after the scan, so the one counted hint belongs to another key.
   harness.loaded(null);
   harness.loaded(null);
   harness.step({ kind: "stored", id: harness.one("remove").id });

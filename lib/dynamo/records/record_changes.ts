@@ -1,6 +1,6 @@
 /**
- * Requests to a node's own records, and their outcomes. Data, not callbacks: the state of a replica
- * can be cloned at any moment.
+ * Defines the reads and changes that `LocalRecords` accepts, and their outcomes. They are data
+ * instead of callbacks, so that a replica can be cloned between any two steps.
  */
 import type { TreeHash } from "../repair/merkle.ts";
 import type { DynamoError } from "../types/errors.ts";
@@ -9,51 +9,55 @@ import type { Caveat, StoredRecord } from "../types/records.ts";
 import type { CausalContext, Siblings } from "../versions/versions.ts";
 
 export type Change =
-  /** A coordinated write, for the conversation. */
+  /** A client's put or delete that this node coordinates in the given conversation. */
   | {
     readonly kind: "write";
     readonly conversation: number;
     readonly context: CausalContext | null;
     readonly value: string | null;
     readonly contentType: string;
-    /** The coordinator is a fallback: for whom it keeps its own copy. */
+    /** The owner for which this node is a stand-in; null if this node writes as an owner. */
     readonly hintFor: NodeId | null;
-    /** It is acknowledged once it is in memory. */
+    /** True if the write counts as stored here once it is in memory, before the disk commits it. */
     readonly buffered: boolean;
-    /** No other node can coordinate it, so it is sent while it is stored even if the disk has failed. */
+    /**
+     * True if no other node can coordinate the write. Such a write is sent to the replicas during
+     * its store, even if the last store failed.
+     */
     readonly isLastResort?: boolean;
   }
-  /** Siblings from elsewhere; `request` is the peer's request to answer, null for none. */
+  /** Merges siblings from other nodes. `request` is the peer's call to answer, if there is one. */
   | {
     readonly kind: "merge";
     readonly siblings: Siblings;
     readonly request: number | null;
-    /** Keep them for that node. */
+    /** The owner for which this node keeps the siblings as a stand-in; null for no hint. */
     readonly hintFor: NodeId | null;
-    /** They are acknowledged once they are in memory. */
+    /** True if the siblings are acknowledged once they are in memory, before they are committed. */
     readonly buffered?: boolean;
-    /** The anti-entropy repair that waits for the outcome. */
+    /** The id of the anti-entropy `KeyRepair` that waits for the merge. */
     readonly repair?: number;
-    /** The transfer's key that waits for the outcome. */
+    /** The id of the `KeyPull` of a transfer or refill that waits for the merge. */
     readonly pull?: number;
-    /** The transfer's source has the mark of a lost record, which moves with its range. */
+    /** True if the source has the mark of a lost record, which is copied with the range. */
     readonly isLost?: boolean;
   }
-  /** These siblings have reached the target (or, after expiry, another owner): the hint is done. */
+  /** Removes the hint for `target` after a delivery, if the record still has these siblings. */
   | { readonly kind: "hint-done"; readonly target: NodeId; readonly siblings: Siblings }
   /**
-   * Drops a tombstone, or the past of other siblings, that all members agreed on, if the record is
-   * still exactly that. `drop`: the request or the call that waits for it.
+   * Carries out the last step of reaping, if the record has no hint and still matches `digest`.
+   * Removes a record that has only tombstones, and empties the clocks of any other record. `drop`
+   * is the id under which `ReapAnswers` waits for the outcome.
    */
   | { readonly kind: "drop"; readonly digest: TreeHash; readonly drop: number }
   /**
-   * Drops an orphaned copy that every owner holds too, if it is unchanged and this node still does
-   * not own it.
+   * Removes an orphaned copy that every owner has confirmed, if the copy still matches `digest` and
+   * this node still does not own the key.
    */
   | { readonly kind: "let-go"; readonly digest: TreeHash }
-  /** Stores the record again as it is: the disk's copy is damaged, and a cache has it. */
+  /** Stores the record again unchanged, because it is damaged on the disk but intact in a cache. */
   | { readonly kind: "rewrite" }
-  /** Replaces an unreadable record by the merge of what all other replicas hold. */
+  /** Replaces an unreadable record with `siblings`, the merge of the other nodes' copies. */
   | { readonly kind: "recover"; readonly siblings: Siblings };
 
 export type Read =
@@ -61,21 +65,24 @@ export type Read =
   | {
     readonly kind: "request";
     readonly request: number;
-    /** What is sent while it is stored counts as well. */
+    /** True if the read also sees versions that were sent to peers but are still being stored. */
     readonly withSent?: boolean;
   }
-  /** To answer which tombstones may go. */
+  /** A read with which this node checks whether a key's tombstone may be reaped. */
   | { readonly kind: "reap"; readonly look: number }
-  /** A former owner asks what this node has of a key. */
+  /** A read for a peer that wants to drop its orphaned copy, and asks what this node holds. */
   | { readonly kind: "orphan"; readonly request: number };
 
 /** A read that waits for the disk. */
 export interface PendingRead {
   readonly key: string;
   readonly read: Read;
-  /** What counts for this read although it was still being stored when the read began. */
+  /** Siblings that were still being stored when the read began, and are merged into its result. */
   readonly ahead: Siblings;
-  /** As it was when the read began: the disk may be filled before the answer is given. */
+  /**
+   * True if the key's range had never been complete on this disk when the read began. A refill that
+   * ends during the load must not make the read's empty result look reliable.
+   */
   readonly isLost: boolean;
 }
 
@@ -92,20 +99,20 @@ export type StorageCompletion =
     readonly read: Read;
     readonly key: string;
     readonly reason: string;
-    /** The record itself is damaged; the disk can be read. */
+    /** True if the record itself is damaged; false if the disk access failed. */
     readonly unreadable: boolean;
   }
-  /** The siblings that a write has led to are on their way to the disk: others may have them too. */
+  /** A write's store has begun, and the coordinator may already send the siblings to replicas. */
   | { readonly kind: "storing"; readonly conversation: number; readonly siblings: Siblings }
   | {
     readonly kind: "changed";
-    /** The disk has the mark of a lost record. */
+    /** True if the record is the mark of a lost record. */
     readonly isLost?: true | undefined;
     readonly change: Change;
     readonly key: string;
-    /** The siblings as they are stored now. */
+    /** The record's siblings after the change. */
     readonly siblings: Siblings;
-    /** For a write: the client's context after it. */
+    /** The context to return to the client of a write; null for any other change. */
     readonly context: CausalContext | null;
   }
   | {
@@ -113,7 +120,7 @@ export type StorageCompletion =
     readonly change: Change;
     readonly key: string;
     readonly error: DynamoError;
-    /** For a write whose store has failed: the client's context, should other nodes acknowledge it. */
+    /** The context to return to the client if the write's store failed but W replicas have it. */
     readonly context?: CausalContext | null;
   }
   | {

@@ -1,6 +1,6 @@
 /**
- * The changes of one record that are under way: those that wait, and those that were applied and
- * wait for the store. `LocalRecords` moves them on.
+ * Holds the state of a key whose record is being changed, and computes the outcomes of its changes.
+ * `LocalRecords` drives the loads and stores.
  */
 import { type Position, positionOf } from "../ring/position.ts";
 import type { DynamoError } from "../types/errors.ts";
@@ -18,32 +18,42 @@ export interface Applied {
   readonly refusal: DynamoError | null;
 }
 
-/** A key that is being changed, or was recently. */
+/** The state of the changes of one key, while they are in progress and for a while afterwards. */
 export interface Work {
   readonly key: string;
   readonly position: Position;
+  /**
+   * The disk access that the key waits for. While `probing`, the record is stored unchanged to test
+   * the disk: see {@link needsProbe}.
+   */
   phase: "idle" | "loading" | "probing" | "storing";
+  /** The loaded record, with all changes that have been applied since. */
   record: StoredRecord;
-  /** The record as the disk has it, or will have it when the store under way is done. */
+  /** The record as the disk has it once the current store ends; null before the load. */
   stored: StoredRecord | null;
-  /** The siblings on the disk before the store under way; null when they could not be read. */
+  /** The siblings on the disk before the current store; null if the record was unreadable. */
   before: Siblings | null;
+  /** The changes that were last applied to `record`, except those acknowledged from memory. */
   applied: Applied[];
-  /** The actor of the record that is being removed. */
+  /** The actor of the record that the current store removes, to be kept in `FormerActors`. */
   givenAway: Actor | undefined;
-  /** What the store under way holds, if some of it was acknowledged from memory. */
+  /** The siblings being stored, if a change in them was acknowledged from memory; else empty. */
   buffered: Siblings;
-  /** What the store under way holds, if other nodes may have it already. */
+  /** The siblings being stored, if they were already sent or acknowledged to others; else empty. */
   sent: Siblings;
-  /** How the store under way changes the record's hints. */
+  /** How the current store changes the record's hints. */
   hints: HintChange | null;
+  /** The changes that have not been applied yet, in the order of their arrival. */
   waiting: Change[];
 }
 
-/** Shared by all idle works: one is made for each change. Changing it throws. */
+/** A frozen empty list that all idle `Work` objects share, to save allocations. */
 const NONE = Object.freeze([]) as unknown as never[];
 
-/** Not frozen: V8 does not inline loops over arrays that may be, and every write has loops over siblings. */
+/**
+ * An empty list of siblings. It is not frozen, because V8 does not inline loops over arrays that
+ * may be frozen, and every write loops over siblings.
+ */
 const NO_SIBLINGS: Siblings = [];
 
 export function idleWork(key: string, position = positionOf(key)): Work {
@@ -63,7 +73,7 @@ export function idleWork(key: string, position = positionOf(key)): Work {
   };
 }
 
-/** The targets to which this record was delivered. */
+/** Returns the targets of the `hint-done` changes among the applied changes. */
 export function deliveredBy(applied: readonly Applied[]): NodeId[] {
   const targets: NodeId[] = [];
   for (const { change } of applied) {
@@ -72,7 +82,7 @@ export function deliveredBy(applied: readonly Applied[]): NodeId[] {
   return targets;
 }
 
-/** Outcomes of all applied changes: they are stored, or needed no store. */
+/** Returns the outcomes of the applied changes once they are stored, or if they need no store. */
 export function settle(work: Work): StorageCompletion[] {
   const { key, record, applied } = work;
   return applied.map(({ change, context, refusal }): StorageCompletion =>
@@ -82,7 +92,10 @@ export function settle(work: Work): StorageCompletion[] {
   );
 }
 
-/** Outcomes of all applied changes when their store has failed. A full disk has stored nothing. */
+/**
+ * Returns the outcomes of the applied changes after their store has failed. The storage error is
+ * definite only if the disk was full, and so stored nothing, and no other node was sent the record.
+ */
 export function failures(work: Work, reason: string, isFull: boolean): StorageCompletion[] {
   const { key, applied, sent } = work;
   const message = `Cannot store '${key}': ${reason}`;
@@ -92,15 +105,16 @@ export function failures(work: Work, reason: string, isFull: boolean): StorageCo
   ));
 }
 
-/** Outcomes of all waiting changes when none of them can be applied. */
+/** Returns a failure with the given error for each waiting change. */
 export function refusals({ key, waiting }: Work, error: DynamoError): StorageCompletion[] {
   return waiting.map((change) => ({ kind: "change-failed", change, key, error }));
 }
 
 /**
- * Whether the disk must first store the record unchanged, to show that it works. Unlike a full disk, a
- * failing one may keep what it reports as failed. A write that had touched it could not be passed on, as
- * it might then exist twice.
+ * True if the disk must be tested, by storing the record unchanged, before a waiting write is
+ * applied. Unlike a full disk, a failing disk may keep a store that it reports as failed. A write
+ * that had been tried on such a disk could not be passed to another coordinator, because it might
+ * then exist twice. There is no test if one of the writes has no other coordinator anyway.
  */
 export function needsProbe({ waiting }: Work, failure: StoreFailure | null): boolean {
   return failure === "other" && waiting.some(({ kind }) => kind === "write") &&
@@ -108,8 +122,10 @@ export function needsProbe({ waiting }: Work, failure: StoreFailure | null): boo
 }
 
 /**
- * What can be told while the store is under way: which changes are acknowledged from memory, and what the
- * writes have led to, if it may be sent. The other outcomes wait for the store.
+ * Returns the outcomes that need not wait for the store that has just begun, and sets
+ * `work.buffered` and `work.sent`. A buffered change is complete at once. Any other write gets the
+ * outcome `storing`, which lets its coordinator send it. After a failed store, `storing` is given
+ * only if one of the writes has no other coordinator.
  */
 export function outcomesAhead(work: Work, failure: StoreFailure | null): StorageCompletion[] {
   const { key, record: { siblings }, applied } = work;
@@ -122,7 +138,7 @@ export function outcomesAhead(work: Work, failure: StoreFailure | null): Storage
     work.applied = applied.filter((each) => !isBuffered(each));
   }
   work.buffered = hasBuffered ? siblings : NO_SIBLINGS;
-  // The writes of one store are sent together or not at all, because they are in one record.
+  // The writes of one store are in one record, so they are sent together or not at all.
   if (failure === null || applied.some(({ change }) => isLastResort(change))) {
     for (const { change, refusal } of work.applied) {
       if (change.kind !== "write" || refusal !== null) continue;

@@ -1,4 +1,4 @@
-/** Which actors go on after stores have failed: none may issue a dot twice, and none is replaced in vain. */
+/** Tests actors after failed stores: no dot is issued twice, and no actor is retired needlessly. */
 import assert from "node:assert/strict";
 import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { hexOf, recordDigest } from "../repair/merkle.ts";
@@ -22,7 +22,7 @@ Deno.test("actors: a record that could not be removed leaves no actor behind tha
   };
   const refuse = (id: number) =>
     bench.step({ kind: "storage-failed", id, reason: "full", full: true });
-  // The disk is full, and then fails. The second of these stores is done nevertheless.
+  // One store finds the disk full. A second store is reported as failed, but reaches the disk.
   bench.step({ kind: "client", id: 1, request: PUT });
   load(null);
   refuse(bench.one("store").id);
@@ -30,7 +30,7 @@ Deno.test("actors: a record that could not be removed leaves no actor behind tha
   load(null);
   const deleted = bench.one("store");
   fail(deleted.id);
-  // The tombstone is to be reaped, and stays.
+  // Reaping tries to remove the tombstone, but the removal fails.
   drop(deleted.record.siblings);
   load(deleted.record);
   fail(bench.one("remove").id);
@@ -43,7 +43,7 @@ Deno.test("actors: a record that could not be removed leaves no actor behind tha
   bench.step({ kind: "stored", id: written.id });
   const { actor = "" } = deleted.record;
   assert.deepEqual(written.record.siblings.map(({ dot }) => dot), [[actor, 1], [actor, 2]]);
-  // Another node's write replaces both, and then its past is forgotten.
+  // Another node's write replaces both versions, and reaping then empties that write's clock.
   const later: Siblings = [
     { value: "eQ==", contentType: "", dot: ["b", 1], clock: [[actor, 2]], stampUs: 0 },
   ];
@@ -55,7 +55,7 @@ Deno.test("actors: a record that could not be removed leaves no actor behind tha
   load(merged.record);
   const forgotten = bench.one("store");
   bench.step({ kind: "stored", id: forgotten.id });
-  // A client comes back that had seen the tombstone only.
+  // A client writes with an old context that covers only the tombstone.
   const context = { clock: [[actor, 1]], stampUs: 0 } as const;
   bench.step({ kind: "client", id: 4, request: { ...PUT, context } });
   load(forgotten.record);

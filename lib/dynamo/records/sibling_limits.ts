@@ -1,4 +1,4 @@
-/** How many siblings a key may have, and how large they may be together. */
+/** Enforces the limits on the number and the total size of a key's siblings. */
 import type { DynamoError } from "../types/errors.ts";
 import { valueBytes } from "../versions/value_bytes.ts";
 import { contextOf, type Siblings, type Written } from "../versions/versions.ts";
@@ -8,14 +8,18 @@ export interface SiblingBounds {
   readonly siblingBytesMax: number;
 }
 
-/** Why a write must not add its version to those that were there `before`; null if it may. */
+/**
+ * Returns the error for a write that exceeds a limit on siblings; null if the write is allowed. A
+ * write exceeds a limit only if it also raises that number or size above its value `before`. So a
+ * client can reconcile a key step by step, even if merges have taken the key past a limit.
+ */
 export function siblingRefusal(
   { siblingsMax, siblingBytesMax }: SiblingBounds,
   key: string,
   before: Siblings,
   { siblings }: Written,
 ): DynamoError | null {
-  // One value is never too many, and a write that reconciles some of them must always succeed.
+  // A write that leaves a single version is always allowed, whatever its size.
   if (siblings.length === 1) return null;
   const isCrowded = siblings.length > siblingsMax && siblings.length > before.length;
   const bytes = valueBytes(siblings);

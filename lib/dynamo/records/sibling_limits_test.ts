@@ -1,4 +1,4 @@
-/** How many siblings a key may have, and how many bytes: seen from a client and from a peer. */
+/** Tests the limits on the number and size of siblings, for clients' writes and peers' copies. */
 import assert from "node:assert/strict";
 import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { CausalContext, Siblings, Version } from "../versions/versions.ts";

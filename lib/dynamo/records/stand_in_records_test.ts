@@ -1,4 +1,4 @@
-/** What a stand-in keeps for others: how much it may, and what is left when it has handed it over. */
+/** Tests how many records a stand-in keeps for others, and what is left after their handoff. */
 import assert from "node:assert/strict";
 import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { positionOf } from "../ring/position.ts";
@@ -32,7 +32,7 @@ Deno.test("stand-in: at the limit of hints, only a new one is refused", () => {
   assert.equal(answer(2, THIRD), 1, "the one that it has counts once");
 });
 
-/** A stand-in has delivered its only record, and stores it without the hint. */
+/** Lets a stand-in deliver its only record. Returns the store that removes the record's hint. */
 function deliver(harness: ReplicaHarness, record: StoredRecord) {
   for (let ms = 0; !harness.effects.some(({ kind }) => kind === "scan-hints"); ms += 100) {
     assert.ok(ms < 60_000, "hints are looked for");
@@ -47,7 +47,7 @@ function deliver(harness: ReplicaHarness, record: StoredRecord) {
   return harness.one("store");
 }
 
-/** Every owner has confirmed the record too, and the stand-in removes it: the id of the removal. */
+/** Lets a stand-in deliver its record and every owner confirm it. Returns the id of the removal. */
 function handOver(harness: ReplicaHarness, record: StoredRecord): number {
   const store = deliver(harness, record);
   harness.step({ kind: "stored", id: store.id });

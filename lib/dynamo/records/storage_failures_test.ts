@@ -1,4 +1,4 @@
-/** What a client is told when the disk fails, and what becomes of the changes that wait. */
+/** Tests what a client is told when the disk fails, and what happens to the waiting changes. */
 import assert from "node:assert/strict";
 import { IDS, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { ClusterConfig } from "../types/config.ts";
@@ -78,7 +78,7 @@ Deno.test("disk: once it is full nothing is sent before it is stored, until a st
     );
     sent.push([ahead, bench.calls("replica.put").length]);
   }
-  // The second write was sent already, so a stand-in takes the copy of this node.
+  // The second write was already sent when its store failed, so a stand-in replaces this node.
   assert.deepEqual(sent, [[2, 0], [2, 1], [0, 0], [0, 2], [2, 0]]);
 });
 
@@ -90,7 +90,7 @@ Deno.test("disk: 1,024 changes of one key may wait, and further ones are refused
   const request = { method: "replica.put", key: KEY, siblings, purpose: "repair" } as const;
   bench.step({ kind: "peer", id: 2_000, from: SECOND, request });
   assert.deepEqual(answers(bench), [[2_000, "overloaded", true]]);
-  // They use no room that is kept for the hints of other nodes.
+  // Refused handoffs must give up their place under `handoffReceiveMax`.
   for (let hints = 0; hints < 3; hints++) {
     const refused = bench.asked(SECOND, { ...request, purpose: "handoff" });
     assert.match(refused?.status === "error" ? refused.error.message : "", /Too many changes/);
@@ -183,7 +183,7 @@ Deno.test("disk: a damaged record that no owner could replace is tried again by 
   assert.equal(bench.replica.stats().counters.recovered, 1);
 });
 
-/** A started node whose first scan has found the record of `KEY` damaged, at the next scrub. */
+/** Returns a node whose first scan found the record of `KEY` damaged, after its next scrub tick. */
 function withDamageFound(tuned: Partial<ClusterConfig>): ReplicaHarness {
   const background = { gossipIntervalMs: 0, antiEntropyIntervalMs: 60_000, scrubIntervalMs: 1_000 };
   const [owner = ""] = new ReplicaHarness("n1", tuned).replica.ring.primariesOfKey(KEY);
@@ -197,7 +197,10 @@ function withDamageFound(tuned: Partial<ClusterConfig>): ReplicaHarness {
   return bench;
 }
 
-/** Answers all calls, and finds the record damaged again; what the disk is told to keep. */
+/**
+ * Answers the calls for a damaged record, and reports the record as still unreadable. Returns the
+ * siblings that the node then stores, and the observation that it emits.
+ */
 function afterAnswers(bench: ReplicaHarness, answers: readonly Siblings[]) {
   for (const [i, { id }] of bench.calls("replica.get").entries()) {
     bench.step({ kind: "reply", id, reply: { status: "record", siblings: answers[i] ?? [] } });
@@ -212,7 +215,7 @@ function afterAnswers(bench: ReplicaHarness, answers: readonly Siblings[]) {
 }
 
 Deno.test("disk: a damaged record that only a scan has found is given up if no other owner has it", () => {
-  // No tree shows it: the other owners have nothing, and nobody asks for the key.
+  // No Merkle tree reveals the damage, because the other owners lack the key. No client reads it.
   const bench = withDamageFound({});
   assert.deepEqual(afterAnswers(bench, []), {
     kept: [],
@@ -306,7 +309,7 @@ Deno.test("disk: a damaged record is replaced once, and a stand-in that has hand
       bench.step({ kind: "reply", id, reply: { status: "record", siblings } });
     }
   };
-  // An owner is away at first.
+  // On the first attempt, the other owners cannot be reached.
   for (const { id } of findDamage()) {
     bench.step({ kind: "call-failed", id, undelivered: true, reason: "refused" });
   }

@@ -1,23 +1,24 @@
-/** What a stored record amounts to, and how one follows another. */
+/** Has small pure functions that inspect a stored record or derive a new record from it. */
 import { hexOf, recordDigest, type TreeHash } from "../repair/merkle.ts";
 import type { Caveat, StoredRecord } from "../types/records.ts";
 import type { Actor } from "../versions/clock.ts";
 import { highestCounterIn, type Siblings, valuesOf } from "../versions/versions.ts";
 
-/** Whether the record has nothing but tombstones and no hints. */
+/** True if the record has at least one tombstone, no value and no hint. */
 export function isDeleted({ siblings, hintFor }: StoredRecord): boolean {
   return siblings.length > 0 && valuesOf(siblings).length === 0 && hintFor === undefined;
 }
 
-/** Whether the record is still what was asked about and has no hints. */
+/** True if the record has no hint, and its key and siblings have the given digest. */
 export function isSame(record: StoredRecord, digest: TreeHash | undefined): boolean {
   return record.hintFor === undefined &&
     hexOf(recordDigest(record.key, record.siblings)) === digest;
 }
 
 /**
- * The record's actor, if it may go on among these siblings. Where they have forgotten some of its
- * dots, the next write draws a new one, as no dot may be issued twice.
+ * Returns the record's actor if it may still be used once the siblings are replaced by `after`.
+ * Returns undefined if `after` has forgotten the actor's highest counter, because the actor would
+ * then issue a dot a second time.
  */
 export function actorAfter({ siblings, actor }: StoredRecord, after: Siblings): Actor | undefined {
   if (actor === undefined) return undefined;
@@ -35,12 +36,12 @@ export function withSiblings(
   return hintFor === undefined ? record : { ...record, hintFor };
 }
 
-/** The record, or the mark of a lost one if it has no version. */
+/** Returns the record, marked as lost if it has no version. */
 export function markedIfEmpty(record: StoredRecord): StoredRecord {
   return record.siblings.length > 0 || record.isLost ? record : { ...record, isLost: true };
 }
 
-/** Why a read of this record cannot show that the key is absent; the gravest reason counts. */
+/** Returns the most serious reason why a read cannot prove that the key is absent, if any. */
 export function caveatOf(
   record: StoredRecord | null,
   isRangeLost: boolean,

@@ -1,6 +1,7 @@
 /**
- * The two changes that bring new versions into a record: a client's write, and a merge of another
- * node's siblings. Each changes `work.record` or is refused. `local_records.ts` stores the result.
+ * Applies the two changes that bring new versions into a record: a client's write, and a merge of
+ * another node's siblings. A change updates `work.record` unless it is refused. `local_records.ts`
+ * stores the result.
  */
 import type { Actors } from "../context/actors.ts";
 import type { Outbox } from "../outbox.ts";
@@ -25,24 +26,24 @@ import type { Applied, Work } from "./record_work.ts";
 import { type SiblingBounds, siblingRefusal } from "./sibling_limits.ts";
 import { actorAfter, markedIfEmpty, withSiblings } from "./stored_state.ts";
 
-/** The bounds past which a change is refused. */
+/** The limits on siblings and hints, beyond which a change is refused. */
 export interface RecordBounds extends SiblingBounds {
   readonly hintsMax: number;
 }
 
-/** What changing a record needs to know of the node. */
+/** The parts of `NodeContext` that are needed to change a record. */
 export interface RecordOwner {
   readonly knobs: Knobs;
   readonly out: Outbox;
   readonly actors: Actors;
   readonly ownership: {
-    /** True if this node neither owns the key nor will own it by the plan. */
+    /** True if this node does not own the key, and the tokens do not assign the key to it. */
     isForeign(key: string): boolean;
     wasNeverComplete(key: string): boolean;
   };
   readonly hints: HintBook;
   readonly disk: DiskLatency;
-  /** Hears of every change, and knows which tombstones must not come back. */
+  /** Is told of every stored change, and knows which reaped tombstones a merge must ignore. */
   readonly tombstones: TombstoneWatch;
 }
 
@@ -95,7 +96,7 @@ export class VersionChanges {
     return { change, context: result.context, refusal: null };
   }
 
-  /** Who issues the dot of a write. */
+  /** Returns the actor for a write's dot: the key's earlier actor if that is safe, or a new one. */
   private actorFor(
     { key, actor }: StoredRecord,
     context: CausalContext | null,
@@ -107,11 +108,13 @@ export class VersionChanges {
     return needsNew ? owner.actors.next() : own;
   }
 
-  /** A hint past the bound is refused, so that none is dropped: the next node is asked. */
+  /**
+   * Returns an error if the change needs a new hint and this node has no room for it; else null.
+   * The coordinator then asks another stand-in.
+   */
   private hintRefusal({ key, record, stored }: Work, target: NodeId | null): DynamoError | null {
     if (target === null || hintOf(record, target) !== undefined) return null;
-    // Changes that are applied together are stored together: the book does not count their hints
-    // yet.
+    // Earlier changes of the same batch may have added hints that `HintBook` does not count yet.
     const promised = hintsBeyond(stored, record);
     if (this.owner.hints.hasRoom(promised)) return null;
     const why = `this node holds ${this.bounds.hintsMax} hints, as many as it may`;
