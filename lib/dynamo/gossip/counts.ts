@@ -1,24 +1,28 @@
 /**
- * What changes all the time in the states that nodes know of each other: heartbeats and writes. They
- * travel without names, in the order of the states, where both sides know the same lives. And they
- * travel as differences, which are small: one or two characters each.
+ * Encodes the *counts* of gossip: each node's heartbeat and its disk's number of writes. Only these
+ * numbers change all the time. If two nodes know the same lives, they exchange the counts in the
+ * order of the node ids, without the ids. Each count is sent as a difference, which usually takes
+ * one or two characters.
  */
 import { decodeNumbers, encodeNumbers } from "../util/vlq.ts";
 
-/** The heartbeat and the writes of the first node, then those of the second, and so on. */
+/** A flat list of counts: the first node's heartbeat and writes, then the second node's, etc. */
 export type Counts = readonly number[];
 
-/** Two numbers for each node (`vlq.ts`): by how much its heartbeat and its writes differ. */
+/** The differences of each node's heartbeat and writes from a base, encoded by `util/vlq.ts`. */
 export type CountsText = string;
 
-/** The differences from `bases`; without them, of each node from the one before it. */
+/**
+ * Encodes the counts as differences from `bases`. Without `bases`, each node's counts are encoded
+ * as differences from those of the node before it.
+ */
 export function textOf(counts: Counts, bases?: Counts): CountsText {
   return encodeNumbers(counts.map((count, i) => count - baseOf(i, counts, bases)));
 }
 
 /**
- * Reads what {@link textOf} has written of `size` nodes, from the same bases; null if it cannot have
- * written it.
+ * Decodes what {@link textOf} wrote for `size` nodes with the same `bases`. Returns null if the
+ * text is malformed, has the wrong number of counts, or gives a negative or unsafe integer.
  */
 export function countsOf(text: CountsText, size: number, bases?: Counts): Counts | null {
   const numbers = decodeNumbers(text);

@@ -1,15 +1,15 @@
-/** The evidence that a node is down (`failure_detector.ts`), as data and in words. */
+/** Names the reasons for which `failure_detector.ts` believes a node down, and describes them. */
 
-/** Phi is the reason only for `silent`: a refused call proves more than a short silence. */
+/** Why a node is believed down. If both failed calls and phi say so, the calls are the cause. */
 export type DownCause =
-  /** No heartbeat has come for so long that phi is above its threshold. */
+  /** No new heartbeat has arrived for so long that phi has reached its threshold. */
   | "silent"
   /** A call could not be delivered, for example because the port is closed. */
   | "refused"
-  /** Several calls got no answer. */
+  /** At least three calls have failed or been late since the node's last message. */
   | "unanswered";
 
-/** "phi 9.1: no heartbeat"; `phi` is null if it is not known. */
+/** Describes the cause for people, such as "phi 9.1: no heartbeat". `phi` is null if unknown. */
 export function describeDownCause(cause: DownCause, phi: number | null): string {
   switch (cause) {
     case "silent":
@@ -21,7 +21,7 @@ export function describeDownCause(cause: DownCause, phi: number | null): string 
   }
 }
 
-/** Phi grows without limit while a node is silent. */
+/** The highest phi that is shown as a number. Phi grows without limit while a node is silent. */
 const PHI_SHOWN_MAX = 99;
 
 export function formatPhi(phi: number): string {

@@ -1,38 +1,41 @@
 /**
- * Is that node up? A local opinion, never an agreed fact: a node that is believed down is passed over
- * for requests and still a member (SOSP 2007, section 4.8.3).
+ * Decides which peers this node believes to be up. Each node has its own belief, which needs no
+ * agreement. Requests skip a peer that is believed down, but the peer stays a member (SOSP 2007,
+ * section 4.8.3). There are two kinds of evidence:
  *
- * Two kinds of evidence. *Heartbeats* spread by gossip: phi, the suspicion, is how unlikely so long a
- * silence would be if the node were alive, phi = -log10(1 - F(elapsed)) (Hayashibara et al., 2004).
- * Time is counted in the longer of the sender's and this node's gossip interval, so a sender that beats
- * more slowly on purpose is not suspected for it, nor one of which this node asks more rarely. *Calls*
- * that fail speak sooner, and only about the path from here: enough failures in a row suspect the node
- * until it is heard from directly, or others tell that it has started again.
+ * - *Heartbeats*, which gossip spreads. The suspicion level phi says how unlikely the present
+ *   silence would be if the peer were alive: phi = -log10(1 - F(elapsed)), where F is the
+ *   distribution of the gaps between heartbeats (Hayashibara et al., 2004). Gaps are measured in
+ *   the longer of the two nodes' gossip intervals, so slow gossip on either side causes no
+ *   suspicion.
+ * - *Failed calls*, which give evidence sooner, but only about the path from this node. After
+ *   enough failures in a row, the peer is believed down until a message arrives from it, or until
+ *   other nodes report that it has restarted.
  */
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { DownCause } from "./down_cause.ts";
 
 interface DetectorConfig {
-  /** Phi above which a node is believed down; 8 is one mistake in 10^8 looks. */
+  /** The phi at which a node is believed down. In theory, 8 means one mistake in 10^8 checks. */
   readonly phiThreshold: number;
-  /** Heartbeat gaps remembered for each node. */
+  /** How many of the latest gaps between heartbeats are remembered for each peer. */
   readonly phiWindow: number;
 }
 
-/** Weight of a call that certainly did not arrive, for example because the port is closed. */
+/** The weight of a call that certainly did not arrive. One such call makes a peer a suspect. */
 const REFUSED_WEIGHT = 3;
-/** Weight of one that was cut off, or is still silent after the patience. */
+/** The weight of a call that was cut off, or that is still unanswered after `patienceMs`. */
 const UNANSWERED_WEIGHT = 1;
-/** A node is suspected at this weight of failures without a contact in between. */
+/** The total weight of failed calls in a row at which a peer is believed down. */
 const SUSPECT_WEIGHT = 3;
 /**
- * Least deviation of a gap, in intervals. Heartbeats take a random path, so that long gaps are more
- * frequent than those of a normal distribution with the same deviation: of 10,000 gaps among 60 nodes
- * one is longer than 4.7 intervals, and the longest of a million lasts 6.
+ * The lower bound on the standard deviation of heartbeat gaps, in gossip intervals. Heartbeats
+ * travel along random paths, so long gaps are more frequent than a normal distribution predicts.
+ * Among 60 nodes, one gap in 10,000 exceeds 4.7 intervals, and the longest of a million lasts 6.
  */
 const DEVIATION_MIN = 1;
 
-/** Until there are gaps to go by: one an interval, give or take. No estimate is lower. */
+/** The estimate of a peer's gaps before any is measured, and the lower bound of all estimates. */
 const LEAST: UsualGap = { mean: 1, deviation: DEVIATION_MIN };
 
 interface UsualGap {
@@ -41,33 +44,41 @@ interface UsualGap {
 }
 
 interface Peer {
+  /**
+   * When the peer's present silence began: at its last new heartbeat, at the start of the watch, or
+   * when a message ended a suspicion. `looked` moves the time forward by this node's own pauses.
+   */
   heardAt: Micros;
-  /** The gossip interval that gaps are counted in. */
+  /** The gossip interval that is the unit of this peer's heartbeat gaps. */
   intervalUs: Micros;
-  /** The latest gaps, in intervals; `next` is where the next one goes once the window is full. */
+  /** A ring buffer of the latest heartbeat gaps, in intervals. `next` is the index to write. */
   readonly gaps: number[];
   next: number;
-  /** Null until it is needed, and after each new gap. */
+  /** The cached mean and deviation of `gaps`. Each new gap resets the cache to null. */
   usual: UsualGap | null;
-  /** Weight of the failures since the last contact. */
+  /** The total weight of the calls that have failed since the peer's last message or restart. */
   failures: number;
-  /** Whether one of these calls was refused. */
+  /** True if one of the calls counted in `failures` was refused. */
   refused: boolean;
+  /** The state that was last reported for the peer. `isUp` computes the present state. */
   up: boolean;
 }
 
 export class FailureDetector {
   private readonly peers = new Map<NodeId, Peer>();
-  /** Deviations above the mean at which phi reaches the threshold: looks are too many to compute phi each time. */
+  /**
+   * How many standard deviations above the mean a gap must be for phi to reach the threshold. Peers
+   * are checked very often, and comparing with this limit is cheaper than computing phi.
+   */
   private readonly limit: number;
-  /** When this node means to look at its peers again. */
+  /** When this node's next gossip tick is due. No peer's silence grows beyond that time. */
   private nextLookAt: Micros = Infinity;
 
   constructor(private readonly config: DetectorConfig) {
     this.limit = deviationsAt(config.phiThreshold);
   }
 
-  /** Begins to watch a node, believed up until there is evidence. */
+  /** Begins to watch a node, unless it is watched already. A new node is believed up. */
   watch(node: NodeId, intervalUs: Micros, now: Micros): void {
     if (this.peers.has(node)) return;
     this.peers.set(node, {
@@ -83,9 +94,9 @@ export class FailureDetector {
   }
 
   /**
-   * This node has looked at its peers, and means to do so again at `next`. If it came late, it was itself
-   * not running, as after a long garbage collection or on a laptop that slept: it could hear nobody,
-   * and that time counts as nobody's silence.
+   * Records a gossip tick at `now`, and that the next tick is due at `next`. A late tick means that
+   * this node was paused, for example by a long garbage collection or a laptop's sleep. It could
+   * not receive heartbeats during the pause, so the delay does not count as any peer's silence.
    */
   looked(now: Micros, next: Micros): void {
     const lateUs = Math.max(0, now - this.nextLookAt);
@@ -97,14 +108,14 @@ export class FailureDetector {
     return Math.max(0, Math.min(now, this.nextLookAt) - peer.heardAt);
   }
 
-  /** Stops watching all other nodes. */
+  /** Stops watching every node that is not in `nodes`. */
   forgetOthers(nodes: ReadonlySet<NodeId>): void {
     for (const node of this.peers.keys()) {
       if (!nodes.has(node)) this.peers.delete(node);
     }
   }
 
-  /** A newer heartbeat of the node has come, directly or through others. */
+  /** Records that a newer heartbeat of the node has arrived, directly or through other nodes. */
   onHeartbeat(node: NodeId, intervalUs: Micros, now: Micros): void {
     const peer = this.peers.get(node);
     if (peer === undefined) return;
@@ -118,8 +129,8 @@ export class FailureDetector {
   }
 
   /**
-   * A message of the node itself has come: earlier failures are cleared. True when the node was
-   * believed down.
+   * Clears the node's failed calls, because it has sent a message or has restarted. Returns true if
+   * the node was last reported as down, and so has come back.
    */
   onContact(node: NodeId, now: Micros): boolean {
     const peer = this.peers.get(node);
@@ -127,13 +138,13 @@ export class FailureDetector {
     peer.failures = 0;
     peer.refused = false;
     if (peer.up) return false;
-    // The gap of its absence must not count as a heartbeat gap.
+    // Restart the silence, so that the time for which the peer was down is not taken for a gap.
     peer.heardAt = now;
     peer.up = true;
     return true;
   }
 
-  /** A call to the node was refused, cut off, or is still unanswered; true when that makes it a suspect. */
+  /** Counts a refused, cut-off or late call. Returns true if the node has just become a suspect. */
   onFailure(node: NodeId, refused: boolean): boolean {
     const peer = this.peers.get(node);
     if (peer === undefined) return false;
@@ -144,7 +155,7 @@ export class FailureDetector {
     return true;
   }
 
-  /** The suspicion level: 0 and up; Infinity for a node that is not watched. */
+  /** Returns the node's suspicion level, which is at least 0; Infinity for an unwatched node. */
   phi(node: NodeId, now: Micros): number {
     const peer = this.peers.get(node);
     if (peer === undefined) return Infinity;
@@ -160,7 +171,7 @@ export class FailureDetector {
   private seemsUp(peer: Peer, now: Micros): boolean {
     if (peer.failures >= SUSPECT_WEIGHT) return false;
     const silence = this.silenceOf(peer, now);
-    // Nearly every silence is too short for any gaps to make it suspect.
+    // Most silences are below even the lowest possible limit, which saves computing the usual gap.
     return silence < this.silenceMax(peer, LEAST) ||
       silence < this.silenceMax(peer, usualGapOf(peer));
   }
@@ -169,7 +180,7 @@ export class FailureDetector {
     return intervalUs * (mean + this.limit * deviation);
   }
 
-  /** The evidence that a node is down; null for one that is believed up, or not watched. */
+  /** Returns why the node is believed down; null if it is believed up or is not watched. */
   whyDown(node: NodeId, now: Micros): DownCause | null {
     const peer = this.peers.get(node);
     if (peer === undefined || this.isUp(node, now)) return null;
@@ -177,7 +188,7 @@ export class FailureDetector {
     return peer.refused ? "refused" : "unanswered";
   }
 
-  /** The nodes whose state has changed since the last call. */
+  /** Returns the peers that have gone down or come up since their state was last reported. */
   changes(now: Micros): { readonly node: NodeId; readonly up: boolean }[] {
     const changed: { node: NodeId; up: boolean }[] = [];
     for (const [node, peer] of this.peers) {
@@ -202,7 +213,7 @@ function usualGapOf(peer: Peer): UsualGap {
   return peer.usual = { mean, deviation };
 }
 
-/** How many deviations above the mean a gap must be for phi to reach the threshold. */
+/** Returns how many standard deviations above the mean a gap must be to reach the given phi. */
 function deviationsAt(phi: number): number {
   let low = 0;
   let high = 100;
@@ -215,13 +226,14 @@ function deviationsAt(phi: number): number {
 }
 
 /**
- * -log10 of the chance that a gap lasts longer than `elapsed`, gaps being normal. The tail is a
- * logistic approximation (error below 1.5e-4), which unlike 1 - F keeps its digits far out.
+ * Returns -log10 of the probability that a normally distributed gap exceeds `elapsed`. The tail is
+ * computed by a logistic approximation, with an error below 1.5e-4. Unlike 1 - F, the approximation
+ * does not round to 0 for long gaps.
  */
 export function phiOf(elapsed: number, mean: number, deviation: number): number {
   const y = (elapsed - mean) / deviation;
   const exponent = -y * (1.5976 + 0.070566 * y * y);
-  // log10(e / (1 + e)) with e = exp(exponent), safe from underflow.
+  // Both branches compute -log10(e / (1 + e)) for e = exp(exponent), without overflow or underflow.
   if (exponent > 0) return Math.log1p(Math.exp(-exponent)) / Math.LN10;
   return (Math.log1p(Math.exp(exponent)) - exponent) / Math.LN10;
 }

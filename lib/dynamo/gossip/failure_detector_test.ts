@@ -11,7 +11,7 @@ function detector(): FailureDetector {
 }
 
 Deno.test("detector: phi is -log10 of the normal tail, and rises with the time without heartbeats", () => {
-  // The tail beyond 1, 2 and 3 deviations: 0.1587, 0.0228, 0.00135.
+  // A normal distribution's tails beyond 1, 2 and 3 deviations are 0.1587, 0.0228 and 0.00135.
   for (const [y, tail] of [[1, 0.1587], [2, 0.0228], [3, 0.00135]] as const) {
     assert.ok(Math.abs(phiOf(y, 0, 1) + Math.log10(tail)) < 0.05, `${y}`);
   }
@@ -125,13 +125,14 @@ Deno.test("detector: time in which this node did not run is nobody's silence", (
     }
   };
   beats(1, 20);
-  // It wakes up at 60 instead of 21. Requests that come before its next look are served as well.
+  // This node pauses, and wakes up at second 60 instead of 21. The peer must count as up even
+  // before this node's next tick.
   assert.ok(made.isUp("a", 60 * SECOND));
   assert.deepEqual(made.changes(60 * SECOND), []);
   made.looked(60 * SECOND, 61 * SECOND);
   assert.ok(made.isUp("a", 61 * SECOND));
   beats(61, 80);
-  // Nor is it a gap between heartbeats: a peer that dies now is noticed as early as before.
+  // The pause was not recorded as a heartbeat gap, so a peer that dies is still noticed quickly.
   for (let at = 81; at < 90; at++) made.looked(at * SECOND, (at + 1) * SECOND);
   assert.ok(!made.isUp("a", 90 * SECOND));
 });

@@ -1,11 +1,11 @@
 /**
- * Gossip: what nodes know of each other, spread by push-pull (Demers et al., 1987; SOSP 2007, section
- * 4.8.1). Each interval a node picks one random peer, sends a digest of what it knows, gets back what
- * the peer knows better, and sends what the peer asked for. A rumour reaches n nodes in about
- * log3 n + log2 ln n rounds.
+ * Keeps the states that nodes gossip about, and reconciles them by push-pull (Demers et al., 1987;
+ * SOSP 2007, section 4.8.1). In each interval, a node sends a random peer a digest of its states.
+ * The peer replies with the states that it has in a newer version, and asks for those that it has
+ * in an older one. News reaches n nodes in about log3 n + log2 ln n rounds.
  *
- * Only a node itself writes its state, and every heartbeat makes it newer: states are ordered by
- * (incarnation, heartbeat). So of two states the newer one is kept, whichever node sends it.
+ * Each node is the only writer of its own state, and raises its heartbeat with every change. So
+ * states are ordered by (incarnation, heartbeat), and the newer state wins whichever node sends it.
  */
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { Life, LifeStatus } from "../types/life.ts";
@@ -13,28 +13,29 @@ import { compareText } from "../util/compare.ts";
 import { type Digest64, digest64, hex } from "../util/digest.ts";
 import type { Counts } from "./counts.ts";
 
-/** What a node says of itself. Plain JSON. */
+/** The state that a node publishes about itself through gossip, as plain JSON. */
 export interface NodeState extends Life {
   readonly id: NodeId;
   readonly heartbeat: number;
-  /** Its present gossip interval, ms. */
+  /** The node's present gossip interval. */
   readonly intervalMs: number;
-  /** Absent when it is settled. */
+  /** The status of the node's disk. Absent if the status is `settled`. */
   readonly status?: Exclude<LifeStatus, "settled">;
 }
 
-/** A state that this node keeps. Its counts rise in place; any other change replaces it. */
+/** A stored gossip state. `heartbeat` and `writes` change in place; other changes replace it. */
 interface KeptState extends NodeState {
   heartbeat: number;
   writes: number;
 }
 
-/** What this node knew at one moment. */
+/** A snapshot of the gossip states that this node knew at one moment. */
 export interface Known {
-  /** Sorted by id. Their counts may have risen since. */
+  /** The states, sorted by id. Their heartbeats and writes may have risen since the snapshot. */
   readonly states: readonly KeptState[];
+  /** The heartbeats and writes of `states` at the time of the snapshot. */
   readonly counts: Counts;
-  /** Two nodes with the same fingerprint know the same states but for their counts. */
+  /** A digest of the states without their heartbeats and writes. */
   readonly fingerprint: string;
 }
 
@@ -43,7 +44,7 @@ export interface News {
   readonly restarted: boolean;
 }
 
-/** A state as it travels: without the names of its fields, as a round has hundreds of them. */
+/** A gossip state as it is sent: without field names, as one round can carry hundreds. */
 export type StateLine = readonly [
   id: NodeId,
   dataId: string,
@@ -67,7 +68,7 @@ export function stateOf(line: StateLine): NodeState {
   return status === undefined ? state : { ...state, status };
 }
 
-/** One entry a node: enough to tell which side has the newer state. */
+/** A summary of the known states, with just enough of each to tell which side has the newer one. */
 export type Digest = readonly DigestLine[];
 type DigestLine = readonly [
   id: NodeId,
@@ -77,22 +78,23 @@ type DigestLine = readonly [
 ];
 
 interface Reconciliation {
-  /** States that are newer on this side. */
+  /** The states to send to the peer: those that it lacks, or has older or from another boot. */
   readonly newer: readonly NodeState[];
-  /** Nodes whose state is newer on the other side. */
+  /** The nodes whose state this node lacks, or has in an older version than the peer. */
   readonly wanted: readonly NodeId[];
 }
 
-/** The adaptive interval's range, as factors of the configured one, and how fast it relaxes. */
+/** The bounds of the adaptive gossip interval, as multiples of the configured interval. */
 const ADAPTIVE_MIN = 0.25;
 const ADAPTIVE_MAX = 4;
+/** The factor by which the adaptive interval grows after each interval without a change. */
 const ADAPTIVE_RELAX = 1.25;
 
 export class GossipCore {
   private states = new Map<NodeId, KeptState>();
-  /** The states in the order of their ids; null when one has come, gone or been replaced. */
+  /** A cache of the states, sorted by id; null after a state was added, removed or replaced. */
   private sorted: readonly KeptState[] | null = null;
-  /** The exclusive or of the digests of all states, without their counts. */
+  /** The XOR of the digests of all states, each taken without its heartbeat and writes. */
   private fingerprint: Digest64 = { high: 0, low: 0 };
   private factor = 1;
   private hasChanged = false;
@@ -112,8 +114,9 @@ export class GossipCore {
   }
 
   /**
-   * A new interval begins. An adaptive one is short after a change, and grows without. It stays as it
-   * is until the next one: peers are told of it, and expect the next heartbeat by then.
+   * Chooses the length of the next adaptive interval: the shortest after a change, and otherwise a
+   * longer one than the last. The length must not change within an interval, because peers are told
+   * the length and expect the next heartbeat by its end.
    */
   adapt(): void {
     if (!this.adaptive) return;
@@ -122,7 +125,7 @@ export class GossipCore {
     this.hasChanged = false;
   }
 
-  /** Raises this node's heartbeat. `writes` is how many changes its disk has taken. */
+  /** Raises this node's heartbeat, and publishes `writes`, its disk's count of changes. */
   beat(writes = this.life.writes): void {
     this.life = { ...this.life, writes };
     const heartbeat = (this.states.get(this.self)?.heartbeat ?? 0) + 1;
@@ -132,14 +135,14 @@ export class GossipCore {
     this.set(status === "settled" ? own : { ...own, status });
   }
 
-  /** Sets what this node tells of itself. */
+  /** Sets the life and the status that this node publishes, and raises its heartbeat. */
   describe(life: Life, status: LifeStatus): void {
     this.life = life;
     this.status = status;
     this.beat();
   }
 
-  /** Something has changed that others should hear of soon: the next adaptive interval is short. */
+  /** Notes a change that peers should hear of soon, so that the next adaptive interval is short. */
   onChange(): void {
     this.hasChanged = true;
   }
@@ -148,7 +151,7 @@ export class GossipCore {
     return this.states.get(this.self) as NodeState;
   }
 
-  /** Forgets all other nodes: what is remembered of former members is in the membership. */
+  /** Forgets the states of all nodes except this node and `peers`. */
   keepOnly(peers: ReadonlySet<NodeId>): void {
     for (const [id, state] of this.states) {
       if (id === this.self || peers.has(id)) continue;
@@ -169,14 +172,14 @@ export class GossipCore {
     this.states.set(state.id, { ...state });
   }
 
-  /** Adds a state that has come to the fingerprint, or takes one out that has gone. */
+  /** Adds a state to the fingerprint or removes it. With XOR, both are the same operation. */
   private toggle(state: NodeState): void {
     const { high, low } = digest64(JSON.stringify(lineOf({ ...state, heartbeat: 0, writes: 0 })));
     this.fingerprint = { high: this.fingerprint.high ^ high, low: this.fingerprint.low ^ low };
     this.sorted = null;
   }
 
-  /** Sorted, so that what is told depends on what is known and not on how it was learned. */
+  /** Returns the states sorted by id, so that nodes with the same states list them in one order. */
   private inOrder(): readonly KeptState[] {
     if (this.sorted !== null) return this.sorted;
     const sorted = [...this.states.values()].sort((a, b) => compareText(a.id, b.id));
@@ -209,7 +212,8 @@ export class GossipCore {
         ? -1
         : known.incarnation - incarnation || known.heartbeat - heartbeat;
       if (order < 0) wanted.push(id);
-      // Another boot is sent whichever is newer: the node itself may not know of it.
+      // A state from another boot is sent even if it is older. The node that the state describes
+      // may not know of that boot, and may have to learn that its disk is a backup.
       const isOther = known !== undefined && known.bootNumber !== bootNumber;
       if (known !== undefined && (order > 0 || isOther)) newer.push(known);
     }
@@ -224,8 +228,8 @@ export class GossipCore {
   }
 
   /**
-   * Takes over the states of others that are newer; returns those, and whether the node has
-   * restarted.
+   * Stores each of the given states that is newer than the known one, except this node's own.
+   * Returns the stored states, and for each whether its node has restarted.
    */
   absorb(states: readonly NodeState[]): News[] {
     const news: News[] = [];
@@ -239,7 +243,11 @@ export class GossipCore {
     return news;
   }
 
-  /** Like {@link absorb}, for a peer's counts of the states that this node has `told` it. */
+  /**
+   * Adopts each heartbeat in `theirs` that is newer than the known one, with its count of writes.
+   * `theirs` holds a peer's counts for the states of the snapshot `told`. Returns the changed
+   * states.
+   */
   advance(told: Known, theirs: Counts, isMember: (id: NodeId) => boolean): News[] {
     const news: News[] = [];
     const areStillKept = told.states === this.sorted;
@@ -256,7 +264,7 @@ export class GossipCore {
     return news;
   }
 
-  /** The gossip interval of the node's last known state, µs. */
+  /** Returns the node's last known gossip interval, or the configured interval if none is known. */
   intervalUsOf(id: NodeId): Micros {
     return (this.states.get(id)?.intervalMs ?? this.baseMs) * 1_000;
   }

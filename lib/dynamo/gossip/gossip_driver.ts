@@ -1,10 +1,11 @@
 /**
- * How a replica gossips: one round with one random peer each interval, and what it learns goes to the
- * failure detector. What the states mean and how they are reconciled is in `gossip_core.ts`.
+ * Runs a replica's gossip. In each interval it begins a round with a random peer, and passes the
+ * new heartbeats to the failure detector. `gossip_core.ts` holds and reconciles the states.
  *
- * Most of the time only heartbeats and writes have changed. So a round begins with these counts and a
- * fingerprint of all else, and the peer answers by how much it is ahead. Only if the fingerprints
- * differ, a digest that names every node follows.
+ * Usually only the *counts* have changed: the heartbeats and the numbers of writes. So a round
+ * begins with the counts and a fingerprint of everything else, and the peer replies with the
+ * differences of its own counts. A digest that names every node follows only if the fingerprints
+ * differ.
  */
 import type { Conversation } from "../conversations.ts";
 import {
@@ -33,26 +34,29 @@ import {
   stateOf,
 } from "./gossip_core.ts";
 
-/** One exchange under way. */
+/** One gossip exchange with one peer. */
 export class GossipRound {
   readonly kind = "gossip";
-  /** `told` has the counts that the peer was sent, if any. It answers with differences from them. */
+  /** `told` holds the counts that the peer was sent. The peer's reply is relative to them. */
   constructor(readonly id: number, readonly peer: NodeId, readonly told: Known) {}
 }
 
 /**
- * The first members are seeds (SOSP 2007, section 4.8.2): all nodes gossip with them now and then,
- * so that no partition of the ring lasts.
+ * The number of seeds, which are the members with the lowest ids. All nodes gossip with a seed now
+ * and then, so that the ring cannot stay logically partitioned (SOSP 2007, section 4.8.2).
  */
 const SEEDS = 3;
-/** One round in this many also goes to a seed. */
+/** On average, one gossip tick in this many also contacts a seed. */
 const SEED_EVERY = 10;
-/** Rounds come earlier by up to half of this share of the interval, so that nodes do not gossip in step. */
+/**
+ * Each gossip tick comes early by a random time of up to half this percentage of the interval, so
+ * that the nodes do not all gossip at the same moment.
+ */
 const JITTER_PERCENT = 20;
 
 const NOTHING_TOLD: Known = { states: [], counts: [], fingerprint: "" };
 
-/** Hears what peers remember of this node. */
+/** Receives the lives of this node that peers remember, which can expose a rolled-back disk. */
 interface OwnLifeListener {
   judge(remembered: Life): void;
 }
@@ -73,12 +77,12 @@ export class GossipDriver {
     );
   }
 
-  /** What this node tells of itself from now on. */
+  /** Sets the life and the status that gossip reports for this node. */
   describe(life: Life, status: LifeStatus): void {
     this.gossip.describe(life, status);
   }
 
-  /** This node's status as peers are told it. */
+  /** The status of this node's disk, as gossip reports it to peers. */
   get status(): LifeStatus {
     return this.gossip.own().status ?? "settled";
   }
@@ -96,23 +100,23 @@ export class GossipDriver {
     return [self, ...peers].toSorted().slice(0, SEEDS).filter((id) => id !== self);
   }
 
-  /** The data directory that the node was last heard of with; undefined when it never was. */
+  /** Returns the id of the node's data directory, as gossip reports it; undefined if unknown. */
   dataIdOf(node: NodeId): string | undefined {
     return this.gossip.statesOf([node])[0]?.dataId;
   }
 
-  /** The node's latest heartbeat that was heard of; 0 if none was. */
+  /** Returns the node's latest known heartbeat; 0 if none is known. */
   heartbeatOf(node: NodeId): number {
     return this.gossip.statesOf([node])[0]?.heartbeat ?? 0;
   }
 
-  /** What the node last said of its disk; undefined when it was never heard of. */
+  /** Returns the status of the node's disk according to gossip; undefined if it is unknown. */
   statusOf(node: NodeId): LifeStatus | undefined {
     const [state] = this.gossip.statesOf([node]);
     return state === undefined ? undefined : state.status ?? "settled";
   }
 
-  /** Members come and go. */
+  /** Begins to watch new members, and forgets the gossip states and lives of former members. */
   onRing(): void {
     const { node } = this;
     this.gossip.onChange();
@@ -171,8 +175,8 @@ export class GossipDriver {
   }
 
   /**
-   * A live peer, sometimes a seed as well, and one that is believed down, to find out whether it
-   * is.
+   * Returns the peers for this tick's gossip: a random live peer, sometimes a seed, and a random
+   * peer that is believed down, to find out whether that peer is back.
    */
   private chosenPeers(): Set<NodeId> {
     const { random } = this.node;
@@ -189,8 +193,9 @@ export class GossipDriver {
   }
 
   /**
-   * Begins a round with each of these peers, at most the first `toldMax`. This node may be
-   * switched off soon, so it does not ask first whether they know the same as it does.
+   * Begins a gossip round with each of the first `toldMax` peers. A node calls this when it has
+   * left and may be switched off soon. So each round skips the counts and begins with the full
+   * digest.
    */
   compareWith(peers: readonly NodeId[]): void {
     for (const peer of peers.slice(0, this.node.knobs.toldMax)) {
@@ -210,7 +215,7 @@ export class GossipDriver {
     node.counters.gossipRounds++;
   }
 
-  /** For a peer that may know other states: names every node. */
+  /** Begins a round with a digest that names every node, for a peer that may know other states. */
   private openWithDigest(peer: NodeId): void {
     const membership = this.node.registry.durable.version;
     this.begin(peer, { method: "gossip", digest: this.gossip.digest(), membership });
@@ -239,7 +244,7 @@ export class GossipDriver {
     this.advance(own, theirs);
   }
 
-  /** Digests of this node's view of the membership, if its version is another one. */
+  /** Returns the durable membership's digests for a reply, unless the peer has that version. */
   private differenceFrom(version: string): { readonly membership?: PartDigests } {
     const { durable } = this.node.registry;
     return durable.version === version ? {} : { membership: partDigestsOf(durable.state) };
@@ -249,8 +254,9 @@ export class GossipDriver {
     const { node } = this;
     const difference = this.differenceFrom(version);
     if (node.removal.isOut) {
-      // The peer takes this node for a member. It may not have heard of the removal, or this node not
-      // that it was let in again. As it does not gossip itself, only this exchange can tell.
+      // This node is out of service, but the peer treats it as a member. Either side may lack news:
+      // the peer of the removal, or this node of its readmission. This node begins no gossip, so it
+      // uses the peer's round to compare their views of the membership.
       if (difference.membership === undefined) node.removal.refuse(request);
       else node.out.respond(request, { status: "gossip", newer: [], wanted: [], ...difference });
       return;
@@ -289,7 +295,7 @@ export class GossipDriver {
     node.conversations.end(conversation.coordinator.id);
   }
 
-  /** Exchanges the parts of the membership that differ from the peer's; true if there are any. */
+  /** Sends the peer the parts of the membership that differ. Returns true if there are any. */
   private compare(
     conversation: Conversation,
     peer: NodeId,
@@ -305,7 +311,10 @@ export class GossipDriver {
     return true;
   }
 
-  /** A peer sends news of the membership, or all that it knows in some parts to compare them. */
+  /**
+   * Merges the membership entries that a peer has sent. If the peer names `parts` to compare,
+   * replies with this node's entries in those parts that the peer did not send.
+   */
   onMembership(request: number, { state, parts }: RequestOf<"membership">): void {
     const { out, registry } = this.node;
     const own = registry.durable.state;
@@ -318,7 +327,7 @@ export class GossipDriver {
     );
   }
 
-  /** Merges the peer's view, and sends the peer what it did not know once that is durable here. */
+  /** Merges a peer's view of the membership. Once that is durable, sends the peer what it lacks. */
   reconcile(peer: NodeId, theirs: MembershipDifference): void {
     const { registry } = this.node;
     registry.learn(theirs.state);
@@ -327,7 +336,7 @@ export class GossipDriver {
     else registry.afterwards(tell);
   }
 
-  /** This node's view is durable: sends it to the peer if the peer's view was another. */
+  /** Sends the peer the entries of the durable membership that the peer's view lacked, if any. */
   tellDifference({ peer, theirs }: Afterwards & { readonly kind: "reconcile" }): void {
     const { registry } = this.node;
     const news = entriesIn(registry.durable.state, theirs.parts, theirs.state);
@@ -357,9 +366,9 @@ export class GossipDriver {
   }
 
   /**
-   * Two lives of a node can have one incarnation: the second did not hear of the first when it
-   * started. Others cannot tell which is the later one. The node can: it hears what is remembered,
-   * and raises its incarnation.
+   * Sends a peer the life that this node remembers of it, if gossip reports a different boot. Two
+   * boots can have the same incarnation if the second did not hear of the first. Only the peer
+   * knows which boot is running, so the peer must raise its incarnation above the remembered one.
    */
   private tellOtherLife({ id, bootNumber, intervalMs }: NodeState): void {
     const { lives, out, config } = this.node;

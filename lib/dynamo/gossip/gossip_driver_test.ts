@@ -1,4 +1,4 @@
-/** When a node gossips, and with whom: seen over many rounds. */
+/** Tests when a node gossips and with whom, over many rounds. */
 import assert from "node:assert/strict";
 import { afterLeave, IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { decodeNumbers, encodeNumbers } from "../util/vlq.ts";
@@ -8,7 +8,7 @@ import { lineOf, type StateLine } from "./gossip_core.ts";
 const ROUNDS = 400;
 const LIFE = { dataId: "d1", incarnation: 4, bootNumber: 0, writes: 0 };
 
-/** The round's peer knows other states than the caller, and these are newer. */
+/** Answers a gossip round as a peer with another fingerprint, which sends the states `newer`. */
 function answer(bench: ReplicaHarness, { id, to }: { id: number; to: string }, newer: StateLine[]) {
   bench.step({ kind: "reply", id, reply: { status: "counts", ahead: null } });
   const digest = bench.calls("gossip").find((call) => call.to === to);
@@ -22,7 +22,7 @@ interface Round {
   readonly to: readonly string[];
 }
 
-/** Rounds in which only these peers answer, with fresh states of themselves. */
+/** Runs gossip in which only the peers in `alive` answer. Returns each tick's time and peers. */
 function roundsOf(self: string, alive: readonly string[]): Round[] {
   const bench = new ReplicaHarness(self, { antiEntropyIntervalMs: 0, reapIntervalMs: 0 });
   bench.step({ kind: "start" });
@@ -150,7 +150,7 @@ Deno.test("gossiping: where both know the same by now, a round ends without an e
   bench.step({ kind: "start" });
   bench.pass(1_000);
   const [call] = bench.calls("gossip.counts");
-  // When it answered, the peer saw another version.
+  // The peer had another version of the membership when it answered, but no part differs.
   const reply = { status: "counts", ahead: "AA", membership: "" } as const;
   bench.step({ kind: "reply", id: call?.id ?? 0, reply });
   assert.deepEqual(bench.calls("membership"), []);
@@ -226,7 +226,7 @@ Deno.test("gossiping: nodes that know the same lives tell each other only by how
   const { request } = call;
   const [ownHeartbeat = 0, ownWrites = 0, heartbeatOfN3] = countsOf(request.counts, 2) ?? [];
   assert.equal(heartbeatOfN3, 20);
-  /** By how much n1 is ahead of a peer that knows this heartbeat of n3. */
+  /** Returns how far n1's counts are ahead of a peer that knows the given heartbeat of n3. */
   const aheadOf = (heartbeat: number, changed: Partial<typeof request> = {}) => {
     const counts = textOf([ownHeartbeat, ownWrites, heartbeat, 0]);
     const reply = bench.asked("n2", { ...request, counts, ...changed });

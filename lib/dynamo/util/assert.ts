@@ -1,21 +1,22 @@
 /**
- * Invariants: what holds as long as this code is right, whatever the network, the disks and the clients
- * do. They stay on in production, because a node that has broken one can only make things worse: it stops
- * with the name of the invariant instead (after TigerBeetle's TIGER_STYLE).
+ * Checks invariants: conditions that hold if this code is correct, whatever the network, the disks
+ * and the clients do. The checks stay on in production, because a node with a broken invariant
+ * could spread wrong data. Such a node stops and names the invariant (as in TigerBeetle's
+ * TIGER_STYLE).
  *
- * Bytes from outside are never invariants. What a peer, a client or a disk may get wrong is refused or
- * ignored where it comes in; it must not be able to stop a node.
+ * Never assert anything about input. Whatever a peer, a client or a disk may get wrong is refused
+ * or ignored where it arrives, so that it cannot stop a node.
  */
 
-/** An invariant is broken: the node's state cannot be trusted any more. */
+/** The error for a broken invariant, after which the node's state cannot be trusted. */
 export class InvariantError extends Error {
   override name = "InvariantError";
 }
 
 /**
- * Throws {@link InvariantError} unless the condition holds. `invariant` says what should be true; the
- * values that it speaks of follow in the same order. Nothing is built or allocated while it holds, so hot
- * paths can afford it.
+ * Throws {@link InvariantError} unless the condition holds. `invariant` says what should be true,
+ * and up to four values follow for the error message. The message is built only on failure, so hot
+ * paths can afford the check.
  */
 export function assert(
   condition: boolean,

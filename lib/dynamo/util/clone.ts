@@ -1,8 +1,9 @@
 /**
- * Copies a replica's whole state, so that a simulation can be forked, rewound and compared.
+ * Returns a deep copy of a value, such as a replica's whole state, so that a simulation can be
+ * forked, rewound and compared.
  *
- * `structuredClone` would lose the classes. This keeps prototypes, walks Map, Set and arrays, and
- * leaves the copying of an object with a `clone` method to it. Shared references stay shared.
+ * Unlike `structuredClone`, this function keeps prototypes. An object with a `clone` method copies
+ * itself. An object that is referenced from several places is copied only once.
  */
 export function deepClone<T>(value: T, seen: Map<object, object> = new Map()): T {
   if (typeof value !== "object" || value === null) return value;
@@ -23,7 +24,7 @@ function copyOf(value: object & { clone?: unknown }, seen: Map<object, object>):
     : value instanceof Set
     ? new Set()
     : Object.create(Object.getPrototypeOf(value));
-  // Registered before its parts are copied: state may point back at itself.
+  // Register the copy before filling it, because the object's contents may refer back to it.
   seen.set(value, shell);
   if (shell instanceof Map) {
     for (const [key, item] of value as Map<unknown, unknown>) {

@@ -1,7 +1,7 @@
 /**
- * All deadlines of a replica in one queue, behind the single timer that a host keeps. Nothing is
- * ever cancelled: a deadline whose conversation is over does nothing, and a sweep drops such
- * deadlines now and then.
+ * Keeps all deadlines of a replica in one queue, so that the host needs only one timer. A deadline
+ * is never cancelled. If its conversation has ended, the deadline has no effect, and an occasional
+ * sweep removes such deadlines.
  */
 import type { Micros } from "../types/ids.ts";
 import { EventQueue } from "./event_queue.ts";
@@ -13,7 +13,7 @@ export class Deadlines<T> {
     return this.queue.size;
   }
 
-  /** When the next deadline is due, µs; undefined when there is none. */
+  /** The time of the next deadline; undefined if there is none. */
   get next(): Micros | undefined {
     return this.queue.nextAt;
   }
@@ -22,13 +22,13 @@ export class Deadlines<T> {
     this.queue.push(at, what);
   }
 
-  /** Removes and returns the first deadline at or before `now`. */
+  /** Removes and returns the earliest deadline if it is at or before `now`; else undefined. */
   takeDue(now: Micros): T | undefined {
     const { nextAt } = this.queue;
     return nextAt === undefined || nextAt > now ? undefined : this.queue.pop();
   }
 
-  /** Drops deadlines that are no longer needed. Costs a pass over all of them. */
+  /** Keeps only the deadlines that satisfy `needed`. This takes a pass over all deadlines. */
   keep(needed: (what: T) => boolean): void {
     this.queue.keep(needed);
   }

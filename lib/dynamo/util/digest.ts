@@ -1,19 +1,19 @@
 /**
- * A 64-bit digest of text, as two 32-bit halves: fast, the same on every engine, and not meant to
- * withstand forged records: forging needs the cluster's secret anyway. Two lanes of
- * multiply and xor-shift with MurmurHash3's constants and its finalizer.
+ * A 64-bit digest of text, as two 32-bit halves. The hash is fast, and the same on every JavaScript
+ * engine. It is not cryptographic, since a forger would need the cluster's secret anyway. It has
+ * two lanes of multiplications and xor-shifts, with MurmurHash3's constants and finalizer.
  */
 export interface Digest64 {
   readonly high: number;
   readonly low: number;
 }
 
-/** Equal texts with different integers `start` always have different digests. */
+/** Returns the text's digest. For one text, different 32-bit `start`s give different digests. */
 export function digest64(text: string, start = 0): Digest64 {
   return digestOfParts([text], start);
 }
 
-/** The digest of the parts' concatenation, which is not made. */
+/** Returns the digest of the concatenated parts, without building the concatenation. */
 export function digestOfParts(parts: readonly string[], start: number): Digest64 {
   let length = 0;
   for (const part of parts) length += part.length;
@@ -31,7 +31,7 @@ export function digestOfParts(parts: readonly string[], start: number): Digest64
   return { high: finish(high ^ low), low: finish(low ^ Math.imul(high, 0x27d4eb2f)) };
 }
 
-/** A 32-bit number as 8 hex digits. */
+/** Formats a 32-bit number as 8 hex digits. */
 export function hex(word: number): string {
   return (word >>> 0).toString(16).padStart(8, "0");
 }

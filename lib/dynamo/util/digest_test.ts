@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { digest64 } from "./digest.ts";
 import { fingerprintOfAll } from "./fingerprint.ts";
 
-/** Nodes compare digests with those of their peers, which may run another release. */
+/** Nodes compare digests with peers that may run another release, so digests must never change. */
 Deno.test("digests: they are the same in every release", () => {
   const hex = (text: string, start?: number) => {
     const { high, low } = digest64(text, start);

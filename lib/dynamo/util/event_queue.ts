@@ -1,22 +1,23 @@
 /**
- * A queue of what is still to happen, ordered by (at, seq): by moment, then in the order in which
- * it was pushed, so that two events of one moment never change places (turmoil, `scheduler.rs`). A
- * replica keeps its deadlines in one, the simulator all its events.
+ * A priority queue of future events, ordered by time. Events with the same time come out in the
+ * order in which they were pushed (as in turmoil's `scheduler.rs`). A replica keeps its deadlines
+ * in such a queue, and the simulator keeps all its events in one.
  *
- * Our own rather than tinyqueue: a copy of a run must copy the queue. Sifting moves numbers in typed
- * arrays and never the items, which stay in their slots: with items in the queue itself, V8 notes each
- * move of a young object within an old array, and that cost more than the comparisons.
+ * A library such as tinyqueue does not fit, because a copy of a run must copy the queue. Also, this
+ * binary heap moves only numbers in typed arrays, while each item stays in its slot. Moving the
+ * items would cost more than comparing them, because V8 records each write of a young object into
+ * an old array.
  */
 import { assert } from "./assert.ts";
 
 const CAPACITY_MIN = 64;
-/** Below every sequence number of `push`. */
+/** The base of the sequence numbers for `pushEarly`, far below those that `push` assigns. */
 const EARLY = -(2 ** 52);
 
 export class EventQueue<T> {
   private moments = new Float64Array(CAPACITY_MIN);
   private sequences = new Float64Array(CAPACITY_MIN);
-  /** Where each item lies among `items`; behind the heap's end, the free slots. */
+  /** Each heap position's index in `items`. Positions from `count` on hold the free indexes. */
   private slots = new Int32Array(CAPACITY_MIN).map((_, slot) => slot);
   private items: (T | undefined)[] = [];
   private count = 0;
@@ -26,7 +27,7 @@ export class EventQueue<T> {
     return this.count;
   }
 
-  /** The moment of the next item; undefined when there is none. */
+  /** The time of the next item; undefined if the queue is empty. */
   get nextAt(): number | undefined {
     return this.count === 0 ? undefined : this.moments[0];
   }
@@ -36,14 +37,14 @@ export class EventQueue<T> {
   }
 
   /**
-   * Puts an item before all others of its moment that `push` has added or will add. Of several such
-   * items, the one with the lowest `order` comes first.
+   * Adds an item that comes before all items that `push` adds for the same time, earlier or later.
+   * Among early items with the same time, the one with the lowest `order` comes first.
    */
   pushEarly(at: number, order: number, item: T): void {
     this.insert(at, EARLY + order, item);
   }
 
-  /** Removes and returns the next item; undefined when there is none. */
+  /** Removes and returns the next item; undefined if the queue is empty. */
   pop(): T | undefined {
     if (this.count === 0) return undefined;
     const { slots, items } = this;
@@ -56,7 +57,8 @@ export class EventQueue<T> {
     const lastSlot = slots[last] as number;
     slots[last] = slot;
     if (last > 0) {
-      // The last item belongs near the bottom again, so the place for it is looked for from there.
+      // The heap's last item usually belongs near the bottom. So moving the hole down and letting
+      // the item rise takes fewer comparisons than sifting the item down from the top.
       const place = this.emptyTop();
       this.rise(place, this.moments[last] as number, this.sequences[last] as number, lastSlot);
       assert(
@@ -70,12 +72,12 @@ export class EventQueue<T> {
     return item;
   }
 
-  /** The waiting items, in no particular order. */
+  /** Returns the queued items, in no particular order. */
   waiting(): T[] {
     return this.items.filter((item) => item !== undefined);
   }
 
-  /** The waiting items with their moments, in order. */
+  /** Returns the queued items with their times, in the order in which they will come out. */
   inOrder(): { readonly at: number; readonly item: T }[] {
     const { moments, sequences, slots, items, count } = this;
     const order = Array.from({ length: count }, (_, i) => i).sort((i, j) =>
@@ -88,7 +90,7 @@ export class EventQueue<T> {
     }));
   }
 
-  /** Drops what is not needed any more. Costs a pass over everything. */
+  /** Keeps only the items that satisfy `isNeeded`. This rebuilds the whole heap. */
   keep(isNeeded: (item: T) => boolean): void {
     const { moments, sequences, slots, items, count } = this;
     this.allocate(Math.max(CAPACITY_MIN, count));
@@ -98,7 +100,7 @@ export class EventQueue<T> {
     }
   }
 
-  /** An independent copy; the items, which must not change, are shared. */
+  /** Returns a copy of the queue. Both queues share the items, so the items must not be changed. */
   clone(): EventQueue<T> {
     const copy = new EventQueue<T>();
     copy.moments = this.moments.slice();
@@ -118,7 +120,7 @@ export class EventQueue<T> {
     this.rise(index, at, sequence, slot);
   }
 
-  /** Puts an item at the empty place, or above it where it comes before what is there. */
+  /** Inserts an item at the heap position `empty`, and sifts it up past all later ancestors. */
   private rise(empty: number, at: number, sequence: number, slot: number): void {
     const { moments, sequences } = this;
     let index = empty;
@@ -132,7 +134,10 @@ export class EventQueue<T> {
     this.place(index, at, sequence, slot);
   }
 
-  /** Moves the first child up from level to level; returns the place that is left empty at the bottom. */
+  /**
+   * Moves the hole at the heap's root down to a leaf, by moving the earlier child up at each level.
+   * Returns the hole's final position.
+   */
   private emptyTop(): number {
     const { count } = this;
     let index = 0;
@@ -176,7 +181,7 @@ export class EventQueue<T> {
     this.count = count;
   }
 
-  /** An empty queue with room for so many. */
+  /** Replaces the queue's arrays by empty ones with room for `capacity` items. */
   private allocate(capacity: number): void {
     this.moments = new Float64Array(capacity);
     this.sequences = new Float64Array(capacity);

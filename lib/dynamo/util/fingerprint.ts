@@ -1,12 +1,13 @@
 /**
- * Digests of entries that never change, each computed once: a list of thousands in which one entry
- * is new costs one digest and a pass over the known ones.
+ * Computes digests of sets of immutable entries, such as those of the membership. Each entry's
+ * digest is cached. So a list of thousands with one new entry costs one hash and a pass over the
+ * list.
  */
 import { type Digest64, digest64, hex } from "./digest.ts";
 
 const known = new WeakMap<object, Digest64>();
 
-/** The digest of the entry as JSON. The entry must be plain data that nobody changes. */
+/** Returns the digest of the entry's JSON. The entry must be plain data and must never change. */
 function fingerprintOf(entry: object): Digest64 {
   const remembered = known.get(entry);
   if (remembered !== undefined) return remembered;
@@ -15,7 +16,10 @@ function fingerprintOf(entry: object): Digest64 {
   return made;
 }
 
-/** The digest of all entries of these lists, which are all different, in any order: 16 hex digits. */
+/**
+ * Returns 16 hex digits that identify the entries of all the lists, in any order. The entries must
+ * be distinct, because the digests of two equal entries cancel each other out.
+ */
 export function fingerprintOfAll(...lists: readonly (readonly object[])[]): string {
   let high = 0;
   let low = 0;

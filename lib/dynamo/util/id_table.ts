@@ -1,25 +1,25 @@
 /**
- * A map from ids to values, made for entries that come and go all the time.
+ * A hash table from ids to values, for entries that are added and removed all the time.
  *
- * V8's `Map` copies itself to a new table after every few deletions, and the old tables stay linked to
- * the new one. Once a long-lived one is among the old objects, each of its successors, with all that
- * was in it, survives as well until the next full collection: in the simulator a fifth of everything
- * that was allocated, and a quarter of the time. Open addressing in two arrays leaves nothing behind;
- * ids are handed out one after the other, so they hardly ever collide.
+ * V8's `Map` moves to a new internal table after every few deletions, and each old table points to
+ * the next. Once one table has reached the old generation, it keeps all later tables and their
+ * contents alive until the next full collection. In the simulator, that would retain a fifth of all
+ * allocations and cost a quarter of the time. Open addressing in two arrays leaves no such garbage.
+ * Ids are consecutive, so they rarely collide.
  */
 
 const CAPACITY_MIN = 16;
-/** Marks a free slot. */
+/** The id that marks a free slot. */
 const FREE = 0;
 
-/** Ids are whole numbers above 0. */
+/** A map whose keys are ids, which must be integers above 0. */
 export class IdTable<T> {
   private ids: number[] = new Array(CAPACITY_MIN).fill(FREE);
   private values: (T | undefined)[] = new Array(CAPACITY_MIN).fill(undefined);
   private count = 0;
   /**
-   * No id is further than this from its own slot. Consecutive ids fill slots without a gap, so without
-   * this bound each removal would look at all later ones.
+   * An upper bound on the distance of any id from its home slot. Consecutive ids fill slots without
+   * a gap, so without this bound each removal would examine all later ids.
    */
   private distanceMax = 0;
 
@@ -35,7 +35,7 @@ export class IdTable<T> {
     return this.ids[this.slotOf(id)] === id;
   }
 
-  /** Puts the value under the id; true when nothing was there. */
+  /** Stores the value under the id. Returns true if the id is new. */
   set(id: number, value: T): boolean {
     const slot = this.slotOf(id);
     this.values[slot] = value;
@@ -43,12 +43,12 @@ export class IdTable<T> {
     this.ids[slot] = id;
     this.distanceMax = Math.max(this.distanceMax, (slot - id) & (this.ids.length - 1));
     this.count++;
-    // At least a quarter is left free, so that every search ends soon.
+    // At least a quarter of the slots stay free, so that every search soon reaches a free slot.
     if (this.count > this.ids.length - (this.ids.length >> 2)) this.grow();
     return true;
   }
 
-  /** Removes and returns what is under the id; undefined when nothing is. */
+  /** Removes the id and returns its value; undefined if the id is not in the table. */
   take(id: number): T | undefined {
     const slot = this.slotOf(id);
     const taken = this.values[slot];
@@ -56,7 +56,7 @@ export class IdTable<T> {
     return taken;
   }
 
-  /** What is in the table, in no particular order. */
+  /** Yields all ids with their values, in no particular order. */
   *entries(): Generator<readonly [number, T]> {
     const { ids, values } = this;
     for (let slot = 0; slot < ids.length; slot++) {
@@ -65,7 +65,7 @@ export class IdTable<T> {
     }
   }
 
-  /** Where the id is, or the free slot where it would go. */
+  /** Returns the slot that holds the id, or the free slot in which the id would be stored. */
   private slotOf(id: number): number {
     const { ids } = this;
     const mask = ids.length - 1;
@@ -74,7 +74,10 @@ export class IdTable<T> {
     return slot;
   }
 
-  /** Empties the slot and moves up what had to go past it (Knuth, vol. 3, 6.4, algorithm R). */
+  /**
+   * Empties the slot, and moves back the ids that had probed past it, so that searches still find
+   * them (Knuth, volume 3, section 6.4, algorithm R).
+   */
   private free(slot: number): void {
     const { ids, values } = this;
     const mask = ids.length - 1;

@@ -4,8 +4,8 @@ import { deepClone } from "./clone.ts";
 import { IdTable } from "./id_table.ts";
 
 /**
- * Few ids, so that they are added and removed repeatedly. Most belong to the same four slots, at the
- * end and at the start of a table of up to 64.
+ * The test uses few ids, so that each is added and removed repeatedly. Most ids collide in four
+ * slots at the end and the start of a table with up to 64 slots.
  */
 const id = fc.oneof(
   fc.integer({ min: 1, max: 80 }),

@@ -1,6 +1,6 @@
 /**
- * Binary search: the last of `length` indexes for which the condition holds, -1 where it holds for
- * none. It must hold for the first ones and for none behind them.
+ * Returns the last index below `length` at which the condition holds, or -1 if there is none. The
+ * search is binary, so the condition must hold up to some index and at no index after it.
  */
 export function lastIndexWhere(length: number, holds: (index: number) => boolean): number {
   let low = 0;
@@ -13,7 +13,10 @@ export function lastIndexWhere(length: number, holds: (index: number) => boolean
   return low - 1;
 }
 
-/** The index of the first item that passes, or the length if none does. All later items must pass too. */
+/**
+ * Returns the index of the first item that passes, or `items.length` if none does. The search is
+ * binary, so every item after a passing item must pass too.
+ */
 export function firstWhere<T>(items: readonly T[], passes: (item: T) => boolean): number {
   return 1 + lastIndexWhere(items.length, (index) => !passes(items[index] as T));
 }

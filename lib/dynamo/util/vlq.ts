@@ -1,25 +1,26 @@
 /**
- * Whole numbers as text, one after another, small ones in one character: the Base64 VLQ of source maps
- * (ECMA-426). Each character has five bits of the number, the lowest first, and says whether another
- * one follows. The lowest bit of the first one is the sign.
+ * Encodes lists of integers as text, in the Base64 VLQ of source maps (ECMA-426). Each character
+ * has five bits of data, the lowest bits first, and a flag that says whether the number continues.
+ * The lowest bit of a number's first character is the sign, so -15 to 15 take one character.
  */
 const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-/** By character code. */
+/** The value of each Base64 digit by its character code; -1 for any other character. */
 const VALUES: readonly number[] = Array.from(
   { length: 128 },
   (_, code) => DIGITS.indexOf(String.fromCharCode(code)),
 );
-/** Set in a digit that another one follows. */
+/** The bit that is set in a digit if another digit of the same number follows. */
 const MORE = 32;
-/** A call can take only so many arguments. */
+/** The batch size for `String.fromCharCode`, since a call takes a limited number of arguments. */
 const CODES_MAX = 8_192;
 
 export function encodeNumbers(numbers: readonly number[]): string {
   let text = "";
-  // A text that grows by single characters is a long chain of pieces, which is slow to read.
+  // Appending single characters would make V8 build a long rope of strings, which is slow to read.
   const codes: number[] = [];
   for (const number of numbers) {
-    // Shifts would cut numbers to 32 bits. Masks keep the lowest bits of any number.
+    // Divide instead of shifting, because a shift would cut a number to 32 bits. Masks are safe, as
+    // they need only the lowest bits.
     const size = Math.abs(number);
     let rest = Math.floor(size / 16);
     let value = (size & 15) * 2 + (number < 0 ? 1 : 0);
@@ -34,7 +35,7 @@ export function encodeNumbers(numbers: readonly number[]): string {
   return text + String.fromCharCode(...codes);
 }
 
-/** Null if the text is none of these, or has a number that is not a safe integer. */
+/** Decodes a list of integers. Returns null if the text is malformed or has an unsafe integer. */
 export function decodeNumbers(text: string): number[] | null {
   const numbers: number[] = [];
   let size = 0;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { decodeNumbers, encodeNumbers } from "./vlq.ts";
 
 Deno.test("vlq: small numbers take one character, and all are read as they were written", () => {
-  // As in source maps.
+  // These encodings are the same as in source maps.
   assert.equal(encodeNumbers([0, 1, -1, 15, 16, -16, 123_456]), "ACDegBhBgkxH");
   const most = Number.MAX_SAFE_INTEGER;
   const small = Array.from({ length: 100 }, (_, i) => i - 50);
