@@ -1,6 +1,6 @@
 /**
- * Which refusals are temporary. The tests use the planner's real messages, so that both stay in
- * step.
+ * Tests which refusals of a membership change count as temporary. The tests use the planner's real
+ * messages, so that the patterns in `act_refusals.ts` stay in step with them.
  */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
@@ -33,7 +33,7 @@ function planned(membership: Membership, act: MembershipAct, up: readonly string
   return draftOf(act, "p1", around);
 }
 
-/** A member's refusal of the membership change, as its client gets it. */
+/** Returns a member's refusal of the membership change, as its client gets it. */
 function refusalOf(membership: Membership, act: MembershipAct, up?: readonly string[]) {
   try {
     planned(membership, act, up);

@@ -1,4 +1,4 @@
-/** Two changes that were planned without each other, and what puts their result right. */
+/** Tests how the tokens are repaired after two concurrent membership changes. */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
 import { makeInitialRing } from "../ring/initial_ring.ts";

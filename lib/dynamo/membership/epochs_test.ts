@@ -1,4 +1,4 @@
-/** No two register writers, and no two lives of one, begin the same epoch of a range. */
+/** Tests that no epoch of a range is begun twice, even if its register writer loses a disk. */
 import assert from "node:assert/strict";
 import { Outbox } from "../outbox.ts";
 import {
@@ -29,7 +29,7 @@ const LIFT = {
 } as const;
 const NOTHING: MembershipState = { members: [], tokens: [], registers: [] };
 
-/** A life of the range's register writer on a disk that was filled anew. */
+/** The range's register writer, started on a disk that has to be refilled. */
 class FilledAnew {
   readonly harness = new ReplicaHarness(FIRST, QUIET, { condition: "recovering" });
 
@@ -37,7 +37,9 @@ class FilledAnew {
     this.harness.step({ kind: "start" });
   }
 
-  /** The owners answer, except `silent`, and have `known` on their disks. */
+  /**
+   * Lets all peers except `silent` answer the boot checks, each with the view that `known` gives.
+   */
   hear(known: (owner: NodeId) => MembershipState, silent?: NodeId): void {
     const { harness } = this;
     const life = { dataId: "d1", incarnation: 1, bootNumber: 1, writes: 0 };
@@ -57,7 +59,7 @@ class FilledAnew {
     }
   }
 
-  /** The disk and the other owners have no records. */
+  /** Answers all scans and key listings as if this disk and the other owners had no records. */
   private copy(): void {
     const { harness } = this;
     const [scans, calls] = [harness.take("scan"), harness.calls("range.keys")];
@@ -75,7 +77,7 @@ class FilledAnew {
     return this.harness.replica.membership.entry(FIRST)?.epochsFrom;
   }
 
-  /** The epoch of the range after its writer was asked to begin a new one. */
+  /** Asks the register writer for a new epoch, and returns the range's epoch afterwards. */
   lift(): number {
     const { harness } = this;
     harness.asked(THIRD, LIFT);
@@ -93,7 +95,8 @@ Deno.test("epochs: a disk that is lost twice, with all that it began, begins non
     writer.hear(() => writer.told);
     known = writer.told;
     epochs.push(writer.lift());
-    // Nobody has heard of the register, and it has changed owners a few times.
+    // The new epoch must be far above the previous disk's, which may have advanced the range a few
+    // times without telling any peer.
     const [before = 1, last = 0] = [1, ...epochs].slice(-2);
     assert.ok(last > before + 10, epochs.join());
   }

@@ -1,11 +1,11 @@
-/** What becomes of a fence while the disk that has to take it is slow or full. */
+/** Tests what happens to a fence while the sender's disk is slow or full. */
 import assert from "node:assert/strict";
 import { afterLeave, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import type { MemberEntry } from "./membership_state.ts";
 
 const SENDER = "n3";
 
-/** A sender, and how the receiver of one of its ranges asks it for a fence. */
+/** Sets up a sender, and the means for the receiver of one of its ranges to ask for a fence. */
 function sender() {
   const node = new ReplicaHarness(SENDER, { gossipIntervalMs: 600_000, reapIntervalMs: 0 });
   node.step({ kind: "start" });
@@ -61,7 +61,7 @@ Deno.test("fences: where a range has grown meanwhile, all of it is fenced before
   const range = step?.range as number;
   const { start, end } = ring.range(range);
   const middle = start.slice(0, 16) + "f".repeat(16);
-  // For a while the first owner has one more token, which cuts the range.
+  // For a while the range's first owner has one more token, which cuts the range in two.
   const first = ring.planned(range)[0] as string;
   const entry = planned.entry(first) as MemberEntry;
   const own = ring.state.tokens.filter(({ owner }) => owner === first)

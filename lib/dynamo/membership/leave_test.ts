@@ -1,4 +1,4 @@
-/** When a leaving node may say that it has left. */
+/** Tests when a leaving node may announce that it has left. */
 import assert from "node:assert/strict";
 import {
   afterLeave,
@@ -20,7 +20,7 @@ const SIBLINGS: Siblings = [
   { value: "eA==", contentType: "", dot: ["a", 1], clock: [], stampUs: 0 },
 ];
 
-/** Finishes its saves and its scans of an empty disk. */
+/** Completes the node's saves, and answers its scans as an empty disk would. */
 function settle(bench: ReplicaHarness): void {
   for (let round = 0; round < 20; round++) {
     for (const { id } of bench.take("save")) bench.step({ kind: "stored", id });
@@ -88,7 +88,7 @@ Deno.test("who hears that a node has left hears at once who owns its ranges now"
     bench.step({ kind: "peer", id: 100, from: SECOND, request: { method: "membership", state } });
   };
   tell({ registers: [], ...plan });
-  // Nobody else has the last registers: the node was their writer, and its messages were lost.
+  // Only the leaving node has the latest registers: it wrote them, and its messages were lost.
   tell({ members: [], tokens: [], registers });
   const status = () => bench.replica.membership.memberStatus(LEAVING);
   for (let tick = 0; tick < 30 && status() !== "left"; tick++) {
@@ -123,7 +123,7 @@ Deno.test("a node that may have become an owner without hearing of it asks befor
   assert.ok(membership.ring.steps.length > 0);
   const range = ring.rangeOfKey(KEY);
   const { start, end, epoch, owners } = membership.ring.register(range);
-  // It has copied the range. Whether the register writer has made it an owner is not known.
+  // The leaving node has copied the range, but does not know whether it was made an owner.
   membership.mark({ start, end, epoch, mark: "filled" });
   for (const isOwner of [true, false]) {
     const asking = new ReplicaHarness(LEAVING, {}, { membership: membership.document() });
@@ -155,7 +155,7 @@ Deno.test("a node has not left while it is still taking over a range, and then t
   taking.step({ kind: "start" });
   settle(taking);
   const { registers, ...plan } = afterLeave(taking.replica, LEAVING, LEAVING, true).state();
-  // Others own what it should own by its tokens.
+  // Other nodes own the ranges that this node's tokens give it, so the node begins a transfer.
   tell(taking, { registers });
   pass(taking);
   const lists = taking.calls("range.keys");
@@ -169,7 +169,7 @@ Deno.test("a node has not left while it is still taking over a range, and then t
   }
   pass(taking);
   assert.equal(statusOf(taking), "left");
-  // Somebody who had not heard of it has given it a partition.
+  // A member that had not heard of the leave has given the former member a partition.
   const [{ position } = { position: "" }] = plan.tokens;
   tell(taking, { tokens: [{ position, owner: LEAVING, epoch: 9 }] });
   assert.ok(taking.replica.ring.steps.some(({ receiver }) => receiver === LEAVING));

@@ -1,4 +1,4 @@
-/** Changes of the membership as an operator orders them. */
+/** Tests how a node plans and commits the membership changes that an operator orders. */
 import assert from "node:assert/strict";
 import { afterLeave, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { lineOf } from "../gossip/gossip_core.ts";
@@ -169,7 +169,7 @@ Deno.test("acts: while ranges move the node looks at them a few times a second, 
   const quiet = { antiEntropyIntervalMs: 0, reapIntervalMs: 0, hintedHandoff: false };
   const bench = new ReplicaHarness("n1", { ...quiet, gossipIntervalMs: 600_000 });
   bench.step({ kind: "start" });
-  /** How often it wakes up in a second. The disk is empty. */
+  /** Counts how often the node wakes up in one second, with an empty disk. */
   const wakes = () => {
     let count = 0;
     for (const end = bench.now + 1_000_000; count < 1_000; count++) {

@@ -13,7 +13,10 @@ import type { MembershipState } from "./membership_state.ts";
 const PARTITIONS = 4_096;
 const UNCHANGED: MembershipState = { members: [], tokens: [], registers: [] };
 
-/** What 1,000 nodes know after every range has changed owners once, and those in `again` twice. */
+/**
+ * Returns the view of a cluster of 1,000 nodes in which every range has changed owners once, and
+ * the ranges in `again` twice.
+ */
 function stateOf(again: readonly number[]): MembershipState {
   const registers = Array.from({ length: PARTITIONS }, (_, i) => ({
     start: boundaryOf(i, PARTITIONS),

@@ -1,4 +1,4 @@
-/** Which of two entries wins, so that all nodes end with the same view, in whatever order they hear. */
+/** Tests which of two entries wins, and that the order of merging does not change the view. */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
 import { makeInitialRing } from "../ring/initial_ring.ts";
@@ -12,7 +12,7 @@ const members = ["n1", "n2", "n3"].map((id) => ({ id, url: `http://${id}`, weigh
 const ring = makeInitialRing(members, config, SeededRandom.from(1));
 const fresh = () => new Membership({ config, members, ring }, "n1");
 
-/** Merges the states in both orders, and checks that both end alike. */
+/** Merges the states forwards and backwards, and checks that both orders give the same view. */
 function merged(...states: readonly Partial<MembershipState>[]): Membership {
   const none = { members: [], tokens: [], registers: [] };
   const [one, other] = [states, states.toReversed()].map((order) => {
@@ -47,7 +47,7 @@ Deno.test("entries: a removal wins over later versions that do not know of it", 
     return { members: [{ ...made as NonNullable<typeof made>, removedData }] };
   };
   const removed = after(["d1"], "removed", 2);
-  // The node was cut off, and has registered its epochs and its new directory.
+  // The removed node was cut off, and has meanwhile registered `epochsFrom` and a new directory.
   assert.equal(
     merged(removed, entry("member", 2), entry("member", 3)).memberStatus("n2"),
     "removed",

@@ -1,5 +1,5 @@
 // @ts-nocheck -- a plain `deno test` checks types, and these tests have no annotations.
-/** What a plan says of the shares and the moves, and whom partitions are given to. */
+/** Tests the shares and moves that a plan reports, and which nodes get the partitions. */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
 import { makeInitialRing } from "../ring/initial_ring.ts";
@@ -13,7 +13,7 @@ import { amendment, draftOf } from "./membership_plan.ts";
 
 const memberOf = (id: string) => ({ id, url: `http://${id}`, weight: 1 });
 
-/** Members of two sizes in three zones. */
+/** Returns a member with one of two weights, in one of three zones. */
 const memberInZone = (i: number) => ({
   ...memberOf(`n${i + 1}`),
   weight: 1 + i % 2,
@@ -42,7 +42,7 @@ function draft(membership: Membership, act: MembershipAct, dataId?: string) {
   return draftOf(act, "plan", { ...around, ...others });
 }
 
-/** Partitions and owned ranges of a node. */
+/** Returns how many tokens the node holds, and how many ranges it owns. */
 function countsOf(ring: Ring, id: string): readonly [tokens: number, ranges: number] {
   const ranges = Array.from({ length: ring.rangeCount }, (_, range) => ring.primaries(range));
   return [
@@ -51,7 +51,7 @@ function countsOf(ring: Ring, id: string): readonly [tokens: number, ranges: num
   ];
 }
 
-/** The part of the ring that a node owns. */
+/** Returns the fraction of the ring that the node owns. */
 function shareOf(ring: Ring, id: string): number {
   return [...ring.ranges].filter((range) => ring.primaries(range).includes(id))
     .reduce((sum, range) => sum + ring.shareOf(range), 0);

@@ -52,7 +52,7 @@ function draft(
   return draftOf(act, "plan", around);
 }
 
-/** Executes all steps of all ranges, as the register writers do. Returns the number of steps. */
+/** Makes all planned steps, as the register writers would, and returns the number of steps. */
 function settle(membership: Membership): number {
   let made = 0;
   while (membership.ring.steps.length > 0) {
@@ -78,7 +78,7 @@ function join(membership: Membership): void {
   membership.merge({ members: [], tokens: [], registers });
 }
 
-/** Who stays an owner keeps its slot, and a receiver has its sender's. */
+/** Asserts that each remaining owner keeps its slot, and that a receiver gets the sender's slot. */
 function requireSlotsKept(ring: Ring, step: OwnerStep): void {
   const { range, sender, receiver } = step;
   const { owners, slots = owners.map((_, slot) => slot) } = ring.registerAfter(step);
@@ -277,7 +277,7 @@ Deno.test("membership: ranges, tokens and registers follow the members, not the 
     const membership = new Membership(initialConfig, "n1");
     const before = membership.ring.rangeCount;
     const known: MembershipState[] = [];
-    // Each newcomer stays while the next one joins, so ranges come to their owners in many ways.
+    // Each newcomer stays while the next one joins, so the ranges get many different histories.
     for (let i = 0; i < 40; i++) {
       const change = (act: MembershipAct) => {
         membership.merge(draft(membership, act).change);
@@ -291,7 +291,7 @@ Deno.test("membership: ranges, tokens and registers follow the members, not the 
     }
     const { registers, tokens } = membership.state();
     assert.ok(registers.length <= before && tokens.length <= before);
-    // Whoever hears of all this late, and in any order, ends with the same.
+    // A node that hears of all these changes late, and in reverse order, ends with the same view.
     const late = new Membership(initialConfig, "n3");
     for (const state of [...known].reverse()) late.merge(state);
     for (const state of known) assert.equal(late.merge(state), false, "nothing old is news");

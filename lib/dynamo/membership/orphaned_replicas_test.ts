@@ -1,4 +1,4 @@
-/** Copies that a former owner has: none goes before every owner holds the same. */
+/** Tests that a former owner drops no copy until every owner holds that copy's versions. */
 import assert from "node:assert/strict";
 import { afterLeave, KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { hexOf, recordDigest } from "../repair/merkle.ts";
@@ -9,7 +9,7 @@ import type { KeyDigest, StoredRecord } from "../types/records.ts";
 
 type Call = Effect & { readonly kind: "call" };
 
-/** Nothing else scans the disk, and no gossip comes between. */
+/** Settings under which no other work scans the disk, and no gossip interferes. */
 const QUIET = {
   antiEntropyIntervalMs: 0,
   reapIntervalMs: 0,
@@ -32,7 +32,7 @@ const REFUSED: PeerReply = {
   error: { code: "overloaded", message: "", definite: true },
 };
 
-/** A node whose ranges have all gone to others. */
+/** Returns a node that has handed all its ranges over to other nodes. */
 function former(): ReplicaHarness {
   const harness = new ReplicaHarness(SELF, QUIET);
   harness.step({ kind: "start" });
@@ -43,7 +43,7 @@ function former(): ReplicaHarness {
   return harness;
 }
 
-/** Lets ticks pass until the disk is scanned; the scan, or undefined. */
+/** Lets ticks pass until the node scans its disk. Returns the scan, or undefined if none began. */
 function nextScan(harness: ReplicaHarness, ticks = 3) {
   for (let tick = 0; tick < ticks; tick++) {
     harness.pass(50);
@@ -53,10 +53,10 @@ function nextScan(harness: ReplicaHarness, ticks = 3) {
   return undefined;
 }
 
-/** After an owner has failed, the next pass waits for `handoffIntervalMs`. */
+/** Enough ticks to cover `handoffIntervalMs`, for which a node waits after an owner has failed. */
 const TICKS_AFTER_FAILURE = 23;
 
-/** Reads a page of its disk, and asks the owners. */
+/** Answers the node's next scan with these records, and returns its calls to the owners. */
 function look(harness: ReplicaHarness, ...records: readonly StoredRecord[]): Call[] {
   const scan = nextScan(harness, TICKS_AFTER_FAILURE);
   assert.ok(scan !== undefined);
@@ -67,7 +67,7 @@ function look(harness: ReplicaHarness, ...records: readonly StoredRecord[]): Cal
 const answer = (harness: ReplicaHarness, { id }: Call, reply: PeerReply) =>
   harness.step({ kind: "reply", id, reply });
 
-/** Whether the record is removed, once its owners have confirmed it. */
+/** True if the node removes the record from its disk, on which it finds the record `now`. */
 function isDropped(harness: ReplicaHarness, now: StoredRecord = RECORD): boolean {
   const [load] = harness.take("load");
   if (load === undefined) return false;

@@ -1,4 +1,4 @@
-/** How a range and its records go over to another owner, whatever fails on the way. */
+/** Tests that a range and its records reach the new owner, whatever fails on the way. */
 import assert from "node:assert/strict";
 import { ReplicaCluster } from "../../../tests/core/replica_cluster.ts";
 import { afterLeave, changeBy, IDS, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
@@ -32,7 +32,7 @@ const refused: PeerReply = {
   error: { code: "overloaded", message: "", definite: true },
 };
 
-/** A cluster in which every owner has its records. */
+/** Starts a cluster in which every owner holds the records of its keys. */
 function started(): ReplicaCluster {
   const cluster = new ReplicaCluster(CONFIG);
   for (const key of KEYS) {
@@ -49,7 +49,7 @@ function tell(cluster: ReplicaCluster, state: MembershipState): void {
   for (const id of IDS) cluster.ask(id, "n5", { method: "membership", state });
 }
 
-/** Everybody has heard that a node leaves. */
+/** Starts a cluster in which all nodes have heard that one node is leaving. */
 function leaving(): ReplicaCluster {
   const cluster = started();
   tell(cluster, afterLeave(replica, "n1", LEAVING, false).state());
@@ -65,7 +65,7 @@ function pass(cluster: ReplicaCluster, ticks: number): void {
 
 const isDone = (cluster: ReplicaCluster) => IDS.every((id) => cluster.at(id).replica.isAtRest);
 
-/** Every range has its new owners, with all records, and nobody else holds any. */
+/** Asserts that within `ticks` all ranges have moved, and exactly the owners hold each record. */
 function assertMoved(cluster: ReplicaCluster, ticks: number): void {
   for (let tick = 0; tick < ticks && !isDone(cluster); tick++) pass(cluster, 1);
   assert.ok(isDone(cluster));
@@ -77,7 +77,9 @@ function assertMoved(cluster: ReplicaCluster, ticks: number): void {
   for (const id of IDS) assert.equal(cluster.at(id).replica.stats().conversations, 0, id);
 }
 
-/** Whoever asks to become an owner must hold all that the sender holds of the range. */
+/**
+ * Asserts that a receiver which asks to become an owner holds all the sender's keys of the range.
+ */
 function assertWhole(cluster: ReplicaCluster, { request }: Call): void {
   if (request.method !== "range.advance" || request.receiver === null) return;
   const { start, end, sender, receiver } = request;
@@ -276,7 +278,7 @@ Deno.test("ranges: people see how far each move has come", () => {
   }
 });
 
-/** Removes all nodes but these at once, and lets them go on. */
+/** Removes all nodes except those in `left` at once, and lets the remaining nodes run. */
 function continueWithOnly(left: readonly string[], config: Partial<ClusterConfig>): void {
   const cluster = new ReplicaCluster(config);
   cluster.start();

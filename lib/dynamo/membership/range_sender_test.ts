@@ -1,4 +1,4 @@
-/** How a range changes owners where no receiver drives it, and what its register writer agrees to. */
+/** Tests moves that have no receiver, and which requests a register writer accepts. */
 import assert from "node:assert/strict";
 import { confirm, learn, started, tick } from "../../../tests/core/range_harness.ts";
 import {
@@ -11,7 +11,9 @@ import {
 } from "../../../tests/core/replica_harness.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 
-/** All nodes own everything, so nobody takes over what one of them gives up. */
+/**
+ * Settings under which every node owns every range, so a leaving node's ranges have no receiver.
+ */
 const ALL_OWN = { n: 5, partitions: 40 };
 const LEAVING = "n3";
 
@@ -113,7 +115,7 @@ Deno.test("range sender: under a later epoch it makes another fence durable befo
   const saved: unknown[] = [];
   for (let ticks = 0; ticks < 5; ticks++) {
     harness.pass(50);
-    // Nobody has answered the first call so far.
+    // The node's first call is still unanswered, and fails in the second tick.
     if (ticks === 1) {
       harness.step({ kind: "call-failed", id: call.id, undelivered: true, reason: "" });
     }
@@ -197,7 +199,8 @@ Deno.test("range sender: where a removed owner has no successor, the register wr
     for (const range of rangesOf(harness)) {
       const owners = ring.primaries(range);
       const writer = owners.find((id) => id !== LEAVING);
-      // What a removed register writer has decided unheard must lose: the next one leaves a gap.
+      // The successor of a removed register writer skips to epoch 101, so that it wins over any
+      // register of the removed writer that it has not heard of.
       const epoch = writer !== self ? 1 : owners[0] === LEAVING ? 101 : 2;
       assert.equal(harness.replica.ring.epochOf(range), epoch, `range ${range} at ${self}`);
       assert.equal(harness.replica.ring.primaries(range).includes(LEAVING), epoch === 1);
@@ -218,7 +221,7 @@ Deno.test("range sender: on a replaced disk a register writer advances no range 
   learn(harness, changeBy({ kind: "remove", node: LEAVING }, harness.replica.membership));
   for (let ticks = 0; ticks < 5; ticks++) tick(harness);
   const { ring } = harness.replica;
-  // Others may have advanced them while this node was away.
+  // The node advances no register, because others may have advanced them while it was away.
   assert.ok(ring.steps.some(({ range }) => ring.primaries(range)[0] === "n1"));
   assert.deepEqual(rangesOf(harness).filter((range) => ring.epochOf(range) > 1), []);
 });
@@ -236,7 +239,7 @@ Deno.test("range sender: a register with one owner twice, as no correct node sen
   assert.ok(harness.replica.ring.epochOf(0) > 2);
 });
 
-/** A range of two owners of which the second, by the plan, is to give way to another node. */
+/** Sets up a range with two owners, and a plan in which another node replaces the second owner. */
 function handedOver() {
   const config = { n: 2, r: 1, w: 1, partitions: 16 };
   const { ring } = new ReplicaHarness("n1", config).replica;

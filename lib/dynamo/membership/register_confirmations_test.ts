@@ -1,9 +1,11 @@
-/** A register writer gets no further ahead than the other owners have confirmed. */
+/**
+ * Tests that a register writer skips epochs only from registers that the other owners confirmed.
+ */
 import assert from "node:assert/strict";
 import { confirm, learn, started, tick } from "../../../tests/core/range_harness.ts";
 import { changeBy, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 
-/** Three owners of a range, the first part of which is 200 epochs ahead of the second. */
+/** Sets up a range with three owners, whose first part is 200 epochs ahead of its second part. */
 function unevenParts() {
   const config = { partitioning: "random-tokens", tokensPerNode: 4 } as const;
   const { ring } = new ReplicaHarness("n1", config).replica;

@@ -14,7 +14,7 @@ const members = ["n1", "n2", "n3"].map((id) => ({ id, url: `http://${id}`, weigh
 const config = clusterConfig({ partitions: 8 });
 const ring = makeInitialRing(members, config, SeededRandom.from(1));
 
-/** A registry, with recordings of its saves, calls and observations. */
+/** Creates a registry, and records its saves, calls and observations. */
 function world() {
   const saves: { id: number; document: unknown }[] = [];
   const called: string[] = [];
@@ -39,7 +39,7 @@ function world() {
   return { registry, saves, called, emitted };
 }
 
-/** A state in which the node is leaving. */
+/** Returns a membership state in which the member with this index is leaving. */
 function leaving(index: number): MembershipState {
   const member = members[index] as typeof members[number];
   return { members: [{ member, memberStatus: "leaving", version: 2 }], tokens: [], registers: [] };

@@ -1,7 +1,7 @@
 /**
- * A node can be removed while it is alive and cut off. Its successor copies the range from the other
- * owners. From the moment they know, nothing may count that the removed node has stored, or the
- * successor could lack an acknowledged write.
+ * Tests the removal of a node that is alive but cut off. Its successor copies the range from the
+ * other owners. Once those owners know of the removal, nothing that the removed node stores may
+ * count towards a quorum, or the successor could lack an acknowledged write.
  */
 import assert from "node:assert/strict";
 import { changeBy, IDS, KEY, PUT, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
@@ -20,7 +20,7 @@ function started(): ReplicaHarness {
   return harness;
 }
 
-/** A peer tells of a change of a member. */
+/** Lets a peer tell the node under test that a member's entry has changed. */
 function tell(harness: ReplicaHarness, node: NodeId, changes: {
   readonly memberStatus: MemberStatus;
   readonly removedData?: readonly string[];
@@ -101,7 +101,7 @@ Deno.test("a removed node that was let in again hears so from members that gossi
   assert.ok(other?.status === "gossip" && other.membership !== undefined);
   assert.deepEqual([other.newer, other.wanted], [[], []], "it takes part in nothing else");
   harness.take("call");
-  // The member compares the digests, and sends what this node does not know.
+  // A member compares the digests of the views, and sends the entry that this node lacks.
   tell(harness, FIRST, { memberStatus: "member", version: 3 });
   for (let i = 0; i < 100; i++) harness.pass(200);
   assert.ok(harness.calls("gossip.counts").length > 0, "it works again");
@@ -150,7 +150,7 @@ Deno.test("what a removed register writer has decided unheard is not adopted lat
   harness.step({ kind: "peer", id: 901, from: receiver, request });
   const owners = harness.replica.ring.primaries(range);
   assert.ok(owners.includes(receiver) && !owners.includes(FIRST));
-  // FIRST had replaced THIRD by another node before it was cut off, and only that one has heard so.
+  // Before FIRST was cut off, it replaced THIRD with the node "a", and told only that node.
   const unheard = { start, end, owners: ["a", FIRST, SECOND], epoch: 2 };
   learn({ members: [], tokens: [], registers: [unheard] });
   assert.deepEqual(harness.replica.ring.primaries(range), owners);

@@ -1,4 +1,4 @@
-/** One node that takes over ranges, step by step. */
+/** Tests, step by step, how a receiver takes over ranges. */
 import assert from "node:assert/strict";
 import {
   afterLeave,
@@ -23,7 +23,7 @@ const SIBLINGS: Siblings = [
   { value: "eA==", contentType: "", dot: ["a", 1], clock: [], stampUs: 0 },
 ];
 
-/** A node that has heard that another one leaves, and the scans with which it begins to take over ranges. */
+/** Sets up a receiver that has heard of a leave, with the scans that begin its transfers. */
 function receiver(isSenderDown: boolean, transfersMax = 1) {
   const { ring } = afterLeave(replica, "n1", LEAVING, false);
   const node = new ReplicaHarness(ring.steps[0]?.receiver as string, {
@@ -98,7 +98,7 @@ Deno.test("taking over: a receiver copies, has the sender stop, copies the rest,
   };
   const answer = ({ id }: Call, reply: PeerReply) => node.step({ kind: "reply", id, reply });
   node.step({ kind: "scanned", id: scan?.id ?? 0, records: [], next: null });
-  /** The sender lists a key, and the receiver gets it. */
+  /** Lets the sender list one key, and lets the receiver fetch that key's record. */
   const copy = (key: string) => {
     const list = call("range.keys");
     assert.deepEqual([list.to, list.request], [
