@@ -1,18 +1,23 @@
 /**
- * The epochs that register writers begin.
+ * Chooses the epoch of a range's next register.
  *
- * A register writer may advance a range, tell nobody or one receiver, and be lost: it was removed, or its
- * disk was. The next one does not know of that register, which may still be heard of. So no two of them
- * may begin the same epoch, and the later one's must win:
+ * A register writer may begin an epoch, tell few nodes or none, and then be removed or lose its
+ * disk. The next writer does not know that register, but gossip may still spread it. So two writers
+ * must never begin the same epoch, and the later writer's epoch must be higher. Three rules see to
+ * that:
  *
- * - The successor of a removed register writer leaves a gap, and a wider one for each further owner that
- *   was removed before it could tell of its own.
- * - A node whose disk was replaced or rolled back, or that was a member before, has an entry in the
- *   membership with the first epoch that it may begin. That is above all that it can have begun before. The
- *   other owners must have the entry on their disks before the node begins any epoch: then its next life
- *   hears of it, and begins above this one.
- * - A range that is to be joined with its neighbour may be any number of epochs behind it. It catches up in
- *   strides that stay within the gap, each from a register that the other owners have on their disks.
+ * - The successor of a removed writer leaves a gap of `UNHEARD_MAX` epochs for each removed owner
+ *   that precedes it in the list of owners. If n1 is removed in epoch 1, n2 begins epoch 101. If n1
+ *   and n2 are both removed, n3 begins epoch 201.
+ * - A node whose disk was replaced or rolled back, or that joins again, may have forgotten epochs
+ *   that it began. Its membership entry gets `epochsFrom`, a lower bound for its new epochs that
+ *   lies above the forgotten ones. The node advances a range only once the other owners have stored
+ *   that entry. If the node loses its disk again, it learns the bound from them, and sets a higher
+ *   one.
+ * - A range that is to be joined with its neighbour may be any number of epochs behind that
+ *   neighbour. A single jump could pass the gap that a successor leaves. So the range catches up in
+ *   *strides* that are shorter than the gap, and the other owners must store each stride's register
+ *   before the next stride begins.
  */
 import { withSlots } from "../ring/ownership.ts";
 import type { RangeRegister } from "../ring/ring_state.ts";
@@ -21,15 +26,25 @@ import type { NodeId } from "../types/ids.ts";
 import type { Membership } from "./membership.ts";
 
 /**
- * A register writer that nobody hears of advances a range a few times at most, as every live sender
- * has to fence itself first.
+ * The gap in epochs that the successor of a removed register writer leaves. The protocol assumes,
+ * but does not check, that a writer is always fewer epochs than this ahead of its successor. A
+ * writer that is cut off advances a range only a few times, because a live sender must first fence
+ * the range in the present epoch.
  */
 const UNHEARD_MAX = 100;
 
-/** The epochs that a range may skip at once, when all its owners have its present register. */
+/**
+ * The most epochs that a range may skip in one stride, to catch up with a neighbouring range. A
+ * stride is shorter than the gap that the successor of a removed register writer leaves.
+ */
 export const STRIDE_MAX = UNHEARD_MAX / 2;
 
-/** The epoch that the register writer `self` gives the range next. */
+/**
+ * Returns the epoch that the register writer `self` gives the range next. That is usually the
+ * present epoch plus one. If removed owners precede `self` in the list of owners, the function
+ * instead skips `UNHEARD_MAX` epochs for each of them, counted from the present epoch or their
+ * highest `epochsFrom`. The result is never below the `epochsFrom` of `self`.
+ */
 export function nextEpoch(
   membership: Membership,
   range: number,
@@ -47,8 +62,14 @@ export function nextEpoch(
 }
 
 /**
- * The register with the removed owners that lead it moved to the end, in their slots. So the gap for them is
- * left once: a second one would reach the epochs of the next successor.
+ * Returns the register with any removed owners at the front of its list moved to the end. Each
+ * owner keeps its slot. Without this rotation, a register writer would skip epochs for the same
+ * removed owner twice, and could collide with its own successor:
+ *
+ * 1. In epoch 1 the owners are n1, n2 and n3. n1 is removed, so n2 skips to epoch 101.
+ * 2. n1 is still listed first, so n2's next register skips again, to epoch 201.
+ * 3. n2 is removed before n3 has heard of either register. n3 skips from epoch 1 for two removed
+ *    owners, and also begins epoch 201.
  */
 export function withWriterFirst(membership: Membership, register: RangeRegister): RangeRegister {
   const { owners, slots = owners.map((_, i) => i), ...place } = register;
@@ -58,7 +79,11 @@ export function withWriterFirst(membership: Membership, register: RangeRegister)
   return withSlots({ ...place, owners: rotated(owners) }, rotated(slots));
 }
 
-/** The first epoch for a node that may have begun others, of which nobody has heard. */
+/**
+ * Returns `epochsFrom` for a node that may have begun epochs of which no other node has heard. The
+ * result exceeds every known epoch and `epochsFrom` by the widest gap that {@link nextEpoch} leaves
+ * (N times `UNHEARD_MAX`), plus another `UNHEARD_MAX`.
+ */
 export function epochsForNewLife(membership: Membership): number {
   const { ring } = membership;
   const heard = [

@@ -1,12 +1,17 @@
 /**
- * Copies that a node has of keys that it does not own, as a former owner or as a stand-in whose hints
- * have ended. It drops each only after every current owner holds the same (an owner that lacks
- * something is sent it): the copy may be one of the W that a write was acknowledged with.
+ * Drops *orphaned copies*: records without a hint, of keys that this node neither owns nor is
+ * planned to own. A former owner has such copies, and so has a stand-in whose hints have ended.
  *
- * It scans its disk page by page after a restart and after its ranges have changed, and again until a
- * whole pass has found nothing that had to stay. The end of a hint needs no scan.
+ * An orphaned copy may be one of the W copies with which a write was acknowledged. So the node
+ * drops the copy only after every current owner has confirmed that it holds the copy's versions. An
+ * owner whose record differs is sent the copy first.
  *
- * A disk that was missing offers its own records in the same way, and keeps them (`recovery/copying.ts`).
+ * The node finds orphaned copies in a *pass*, which scans its disk page by page. A pass is due
+ * after a change of the ring, and after a restart if the disk may hold such copies. Passes are
+ * repeated until no copy has had to stay. A copy whose last hint has just ended needs no scan.
+ *
+ * A missing disk that has returned offers all its records to their owners in the same way, but
+ * keeps the records that it owns (`recovery/copying.ts`).
  */
 import type { NodeContext } from "../node_context.ts";
 import { withEra } from "../repair/era.ts";
@@ -17,71 +22,90 @@ import type { PeerReply } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
 import type { Siblings } from "../versions/versions.ts";
 
-/** While clients need the disk, at most one page in this time, ms. */
+/** While the disk is busy, the scan for orphaned copies reads at most one page in this interval. */
 const BUSY_PAGE_MS = 250;
-/** So many pages of copies of ended hints wait for their question. A scan finds any further ones. */
+/**
+ * The most pages of records that may wait in memory to be dropped after their hints have ended. Any
+ * further such records are left for a scan of the disk to find.
+ */
 const DELIVERED_PAGES = 4;
 
-/** One page's question to one owner. */
+/** A call to one owner: either a check of orphaned copies, or the put of one copy that it lacks. */
 export class OrphanCall {
   readonly kind = "orphan";
   constructor(
     readonly id: number,
     readonly owner: NodeId,
     /**
-     * The keys asked about, or the one sent because it was missing, with the digests that this node
-     * held then.
+     * The keys that the call checks or puts, with the digests of this node's copies at that time.
      */
     readonly keys: readonly KeyDigest[],
   ) {}
 }
 
-/** A copy that is kept until its owners confirm that they hold it. */
+/** A record that waits for its owners to confirm that they hold it. */
 interface Copy {
   readonly record: StoredRecord;
   readonly digest: TreeHash;
-  /** The era before it was read. */
+  /** This node's era when the read of the record began. An owner refuses a copy that is too old. */
   readonly era: number;
-  /** Owners that have not confirmed yet. */
+  /** The owners that have yet to confirm that they hold the record. */
   readonly waiting: Set<NodeId>;
 }
 
-/** A question of a former owner, being looked up key by key. */
+/** A peer's `orphan.check` request, while this node reads its own records of the keys. */
 interface Question {
-  /** Keys of which this node may lack something, with the digests that the former owner holds. */
+  /** The keys that this node has not confirmed so far, with the digests of the peer's copies. */
   readonly missing: Map<string, TreeHash>;
+  /** The number of this node's reads for the request that are still under way. */
   looking: number;
 }
 
 export class OrphanedReplicas {
-  /** Another pass is due, perhaps while one is under way. */
+  /**
+   * True if the whole disk must be scanned for orphaned copies again. The flag is cleared when such
+   * a pass begins, so a change during a pass leads to another whole pass.
+   */
   private isDirty: boolean;
-  /** Ranges have moved since the node was last clean. A leave may wait for the scan, so it is not paced. */
+  /**
+   * True if scans read whole pages even during an overload, because a leave or a doubt may wait for
+   * them. A change of the ring and `offerAll` set the flag. It is cleared when a hint ends while no
+   * other cleanup is pending.
+   */
   private isAfterMove = false;
-  /** How far the offer of all records has come. Once in a start is enough. */
+  /** The progress of offering all records to their owners, which happens at most once per boot. */
   private offer: "none" | "under-way" | "done" = "none";
+  /** The id of the disk scan that is looking for orphaned copies; null if none is under way. */
   private scan: number | null = null;
   private lookedAt: Micros = 0;
+  /** This node's era when the scan of the latest page began. */
   private lookedIn = 0;
+  /** Where the scan for orphaned copies continues; null for the first page and between passes. */
   private cursor: KeyPlace | null = null;
+  /** The copies whose owners are being asked, by key. The next page waits until none is left. */
   private readonly copies = new Map<string, Copy>();
-  /** Keys whose copies may go, and are not gone from the disk yet. */
+  /** The keys whose copies all owners have confirmed, and that the disk is still dropping. */
   private readonly leaving = new Set<string>();
-  /** Copies whose hints have ended, and that the owners have not been asked about yet. */
+  /** The copies whose hints have ended, and whose owners have not been asked yet. */
   private readonly delivered = new Map<string, Copy>();
-  /** Owners for which copies had to stay. The next pass waits until one of them is up. */
+  /**
+   * The owners that were down or failed to confirm a copy, so that the copy had to stay. A new pass
+   * becomes due when one of them is up or has ceased to be a member, but no sooner than
+   * `handoffIntervalMs` after the last failure (`gaveUpAt`).
+   */
   private readonly awaited = new Set<NodeId>();
   private gaveUpAt: Micros = 0;
   private readonly questions = new Map<number, Question>();
 
   constructor(private readonly node: NodeContext) {
-    // After a restart it is not known how far the last pass had come.
+    // A restarted node does not know how far its last scan had come. So it scans again if a range
+    // may have moved, or if the cluster is large enough for this node to have been a stand-in.
     const { membership, boot, peers, config } = node;
     const mayHaveStoodIn = boot.previous !== undefined && peers.length >= config.n;
     this.isDirty = !membership.isInitial || mayHaveStoodIn;
   }
 
-  /** Whether no copy of a range that only others own is known to be here. */
+  /** True if no scan for orphaned copies is due or under way, and no known copy is left to drop. */
   get isClean(): boolean {
     return this.isPassOver &&
       [this.copies, this.leaving, this.delivered, this.awaited].every(({ size }) => size === 0);
@@ -98,7 +122,10 @@ export class OrphanedReplicas {
     this.delivered.clear();
   }
 
-  /** The disk has these siblings, and one hint less. */
+  /**
+   * Queues a record for its owners' confirmation after one of its hints has ended, if this node
+   * neither owns the key nor is planned to. `siblings` are the record's versions on the disk.
+   */
   onHintDone(key: string, siblings: Siblings): void {
     if (siblings.length === 0 || !this.node.ownership.isForeign(key)) return;
     if (this.isClean) this.isAfterMove = false;
@@ -106,7 +133,9 @@ export class OrphanedReplicas {
     else this.delivered.set(key, this.copyOf({ key, siblings }, this.node.membership.era));
   }
 
-  /** Begins to offer every record to its owners. True once they all have confirmed. */
+  /**
+   * Starts offering every record on this disk to its owners. Returns true once all have confirmed.
+   */
   offerAll(): boolean {
     if (this.offer === "none") {
       this.offer = "under-way";
@@ -115,7 +144,7 @@ export class OrphanedReplicas {
     return this.offer === "done";
   }
 
-  /** A copy may have been left behind: the disk has to be scanned again. */
+  /** Requests another scan of the disk, because an orphaned copy may have been left behind. */
   onLeftBehind(): void {
     this.isDirty = true;
   }
@@ -132,14 +161,18 @@ export class OrphanedReplicas {
       this.isDirty = true;
     }
     if (this.isPassOver) return;
-    // Clients may keep the disk busy for ever, and a node cannot leave before it is clean.
+    // A busy disk slows the scan down but does not stop it. Clients may keep the disk busy for
+    // ever, and a node cannot leave until it has dropped its orphaned copies.
     const isTime = node.out.now - this.lookedAt >= BUSY_PAGE_MS * MICROS_PER_MS;
     if (node.disk.isBusy(node.out.now) && !isTime) return;
     if (this.cursor === null) this.isDirty = false;
     this.nextPage();
   }
 
-  /** Each copy may have to be sent to all its owners at once, which would renew an overload. */
+  /**
+   * Returns how many copies to handle at once: `usual`, or one during and just after an overload.
+   * Each copy may have to be sent to all its owners, so a whole page could renew the overload.
+   */
   private batch(usual: number): number {
     return this.node.hedges.isPacing ? 1 : usual;
   }
@@ -177,8 +210,8 @@ export class OrphanedReplicas {
   }
 
   /**
-   * Records with hints stay until they are delivered, and ranges that this node will own stay as
-   * well.
+   * Queues a scanned record for its owners' confirmation if it is an orphaned copy, or if all
+   * records are being offered.
    */
   private consider(record: StoredRecord): void {
     if (!this.mayGo(record) && this.offer !== "under-way") return;
@@ -186,6 +219,7 @@ export class OrphanedReplicas {
     if (copy.waiting.size > 0) this.copies.set(record.key, copy);
   }
 
+  /** True if the record has no hint, and this node neither owns its key nor is planned to. */
   private mayGo({ key, hintFor }: StoredRecord): boolean {
     return hintFor === undefined && this.node.ownership.isForeign(key);
   }
@@ -238,7 +272,9 @@ export class OrphanedReplicas {
     this.giveUp(call.owner, call.keys);
   }
 
-  /** The copy that was asked about; undefined when it has changed since. */
+  /**
+   * Returns the copy that a call was about, or undefined if that copy has changed or was given up.
+   */
   private asked([key, digest]: KeyDigest): Copy | undefined {
     const copy = this.copies.get(key);
     return copy?.digest === digest ? copy : undefined;
@@ -272,21 +308,26 @@ export class OrphanedReplicas {
     } else this.isDirty = true;
   }
 
-  /** True if this node is still the range's register writer on its disk: a crash would undo the move. */
+  /**
+   * True if the durable ring still names this node as the register writer of the key's range. The
+   * node has then not saved the register with which it gave the range up. A crash would undo that
+   * move, and make the node an owner again, so the node must keep its copy.
+   */
   private isMoveUnsaved(key: string): boolean {
     const { membership, registry, self } = this.node;
     return registry.durable.ring.primariesOfKey(key).find((id) => !membership.isGone(id)) === self;
   }
 
-  /** The disk has dropped the copy, or has failed to. */
+  /** Notes that the disk has finished its attempt to drop the key's copy, successfully or not. */
   onLetGo(key: string): void {
     this.leaving.delete(key);
   }
 
-  /** The owner did not answer: these copies stay, and are looked at again in the next pass. */
+  /** Leaves these copies on the disk for a later scan, because an owner has not confirmed them. */
   private giveUp(owner: NodeId, keys: readonly KeyDigest[]): void {
     for (const each of keys) {
-      // An answer to an earlier pass says nothing about this one.
+      // The failed call may belong to an earlier scan. It must not affect a copy that has changed
+      // since, or that the owner has already confirmed.
       if (this.asked(each)?.waiting.has(owner) !== true) continue;
       this.copies.delete(each[0]);
       this.awaited.add(owner);
@@ -296,10 +337,13 @@ export class OrphanedReplicas {
 
   // The asked side --------------------------------------------------------------------------------
 
-  /** A former owner asks which of its records hold anything that this owner lacks. */
+  /**
+   * Answers a peer that wants to drop orphaned copies. The answer lists each key for which this
+   * node cannot confirm that it holds exactly the peer's versions.
+   */
   onAsked(request: number, keys: readonly KeyDigest[]): void {
     const { node } = this;
-    // It cannot confirm keys that it does not own, or for which its disk is not trusted.
+    // This node confirms only keys that it serves as an owner, and for which its disk is trusted.
     const look = keys.slice(0, this.node.knobs.pageRecords)
       .filter(([key]) => node.ownership.isPrimaryOf(key) && node.ownership.isTrustedFor(key));
     const question = { missing: new Map(keys), looking: look.length };

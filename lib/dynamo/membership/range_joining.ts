@@ -1,22 +1,23 @@
 /**
- * Joins neighbouring ranges that only the past separates.
+ * Joins neighbouring ranges that no token separates any more.
  *
- * Under `random-tokens` each join cuts ranges at the new node's tokens. When the node has left, the
- * parts have the same owners again, but registers with different epochs, and perhaps slots. The
- * *register writer* gives them one register: the same owners, an epoch above all of theirs. Then the
- * boundary separates nothing, and every node drops it by itself (`ownership.ts`).
+ * Under `random-tokens`, a new node's tokens cut ranges into parts. After that node has left, the
+ * parts have the same owners again, but their registers may differ in epochs and slots. The
+ * register writer gives all parts one register, with the same owners and an epoch above all of
+ * theirs. Every node then drops the boundary between the parts by itself (`ring/ownership.ts`).
  *
- * Why this is safe:
- * - Equal lists of owners have the same first one, so one node writes the registers of all parts
- *   before and after, and each point keeps one history.
- * - No owner changes. For each part it is what lifting a fence is: the next epoch with the same
- *   owners. A transfer that was under way for a part is refused, and starts again.
- * - A node that hears of it late loses no owner that it could count. One that brings back an old
- *   register changes nothing, as its epoch is lower at every point.
- * - A successor of the register writer begins above every epoch that it has not heard of, because a
- *   part that is far behind catches up in strides (`epochs.ts`).
- * - Slots that differ are not matched but numbered anew (`slots.ts`), so no request that began before
- *   takes one owner's copy for another's.
+ * Joining ranges is safe for these reasons:
+ *
+ * - The parts have the same list of owners, and so the same register writer before and after. Each
+ *   point of the ring keeps one history.
+ * - No owner changes. Each part only gets a new epoch, as it does when a fence is lifted. A
+ *   transfer that was under way for a part is refused, and starts again.
+ * - A node that hears of the new register late still asks the right owners. An old register that
+ *   arrives late changes nothing, because its epoch is lower at every point.
+ * - A successor of the register writer still begins above every epoch that it has not heard of,
+ *   because a part that is far behind catches up in short strides (`epochs.ts`).
+ * - If the parts' slots differ, the joined range gets new slot numbers (`ring/slots.ts`). So a
+ *   request that began earlier cannot mistake one owner's copy for another's.
  */
 import type { NodeId } from "../types/ids.ts";
 import { withSlots } from "../ring/ownership.ts";
@@ -25,13 +26,13 @@ import type { RangeRegister } from "../ring/ring_state.ts";
 import { firstOfSeries, seriesOf } from "../ring/slots.ts";
 import { STRIDE_MAX } from "./epochs.ts";
 
-/** Ranges next to each other, without a token between them, all with their planned owners. */
+/** Two or more neighbouring ranges that have their planned owners and no token between them. */
 type Group = readonly number[];
 
-/** A ring never changes, and its groups are asked for at every look at the moves. */
+/** Caches each ring's groups of joinable ranges. A ring is immutable, and every tick needs them. */
 const groupsByRing = new WeakMap<Ring, readonly Group[]>();
 
-/** The groups of ranges that can be joined. Partitions are never joined. */
+/** Returns the groups of ranges that can be joined. Only `random-tokens` has such groups. */
 export function joinableGroups(ring: Ring): readonly Group[] {
   if (ring.state.partitioning !== "random-tokens") return [];
   const groups = groupsByRing.get(ring) ?? findGroups(ring);
@@ -43,7 +44,7 @@ function findGroups(ring: Ring): Group[] {
   const moving = new Set(ring.steps.map(({ range }) => range));
   const isFirst = (range: number) => ring.isBoundary(ring.range(range).start);
   const ranges = [...ring.ranges];
-  // The last group may run over the top of the circle.
+  // Start at a range that begins at a token, because a group may wrap around the end of the ring.
   const top = ranges.findIndex(isFirst);
   const groups: number[][] = [];
   for (const range of [...ranges.slice(top), ...ranges.slice(0, top)]) {
@@ -54,8 +55,9 @@ function findGroups(ring: Ring): Group[] {
 }
 
 /**
- * One register for all ranges of the group, or first a stride for each that is too far behind.
- * `nextEpoch`: the epoch that a range would have next.
+ * Returns the one register that joins all ranges of the group. Its epoch is the highest that any of
+ * the ranges would get next, as `nextEpoch` gives it. If that would make some ranges skip more than
+ * `STRIDE_MAX` epochs, returns instead a register for each of those that skips `STRIDE_MAX` epochs.
  */
 export function joiningRegisters(
   ring: Ring,

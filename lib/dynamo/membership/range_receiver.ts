@@ -1,8 +1,8 @@
 /**
- * How a node takes over the ranges that its tokens give it (SOSP 2007, section 4.9): a bounded
- * number of ranges at once, a bounded number of keys each, and more slowly while clients need the
- * disk. `range_transfer.ts` describes the steps of one transfer. A transfer that fails or is cut
- * short by a crash is started again, and finds most of the data in place.
+ * Runs the transfers by which this node takes over ranges (SOSP 2007, section 4.9), and the copies
+ * that recovery asks for. It also lists this node's keys when the node is the *source* of a peer's
+ * transfer. `range_transfer.ts` describes the phases of a transfer. A transfer that fails, or is
+ * cut short by a crash, starts again and skips the records that this node already holds.
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -19,18 +19,18 @@ import { exactRange, refuseMoved } from "./range_requests.ts";
 import { KeyPull, RangeTransfer } from "./range_transfer.ts";
 import type { RegisterWriter } from "./register_writer.ts";
 
-/** A page of keys being read for a receiver. */
+/** A peer's request for a page of a range's keys, while this node reads that page from its disk. */
 interface Listing {
   readonly request: number;
   readonly start: Position;
   readonly end: Position;
-  /** Keys that other nodes may have in a version that this node's disk lacks. */
+  /** The keys of writes that other nodes may have, and that this node was still storing. */
   readonly sent: readonly string[];
-  /** What the disk lacked when the request came. */
+  /** What this disk reports to the peer: that the range is incomplete, and any missing disks. */
   readonly lacks: Pick<PeerReply & { status: "keys" }, "incomplete" | "missing">;
 }
 
-/** The part that counts missing disks, and has ranges merged from their other owners. */
+/** The part of recovery that counts missing disks, and is told when one of its copies has ended. */
 interface RecoveryPart {
   readonly copying: {
     missingIn(start: Position): MissingDisk[];
@@ -42,8 +42,9 @@ interface RecoveryPart {
 
 export class RangeReceiver {
   recovery: RecoveryPart | null = null;
+  /** The ids of the transfers and recovery copies under way, by the start of their range. */
   private readonly underWay = new Map<Position, number>();
-  /** Own pages being read, by scan. */
+  /** Maps the id of each scan of this node's own keys to the id of the transfer that began it. */
   private readonly scans = new Map<number, number>();
   private readonly listings = new Map<number, Listing>();
 
@@ -52,26 +53,24 @@ export class RangeReceiver {
     private readonly registerWriter: RegisterWriter,
   ) {}
 
-  /**
-   * The transfers under way, for `/membership/transfers`; merges of a recovering node are left out.
-   */
+  /** The transfers under way that move a range to this node, without the copies for recovery. */
   get current(): RangeTransfer[] {
     return [...this.underWay.values()].map((id) => this.find(id).transfer)
       .filter(({ mergedFrom }) => mergedFrom === null);
   }
 
-  /** Whether another transfer may begin. */
+  /** True if another transfer or recovery copy may begin. */
   get hasRoom(): boolean {
     const { node } = this;
-    // One at a time while clients need the disk. None at all could mean never.
+    // A busy disk still allows one transfer, or steady client load could stall a move for ever.
     const most = node.disk.isBusy(node.out.now) ? 1 : node.config.transfersMax;
     return this.underWay.size < most;
   }
 
-  /** Begins the transfers that are due, as far as there is room. */
+  /** Begins the transfers in which this node is the receiver, as far as there is room for them. */
   onTick(): void {
     const { node } = this;
-    // A change that was planned before it was known may still give ranges to a node that has left.
+    // A plan that was made without knowing that this node has left may still give it ranges.
     if (!node.membership.isActive(node.self)) return;
     for (const step of node.ring.steps) {
       if (!this.hasRoom) return;
@@ -87,13 +86,14 @@ export class RangeReceiver {
     const isSenderAlive = sender !== null && node.membership.memberStatus(sender) !== "removed";
     const survivors = node.ring.primaries(range)
       .filter((id) => node.membership.memberStatus(id) !== "removed");
-    // A live sender has everything. A dead one's data must be collected from all surviving owners.
+    // A live sender has every write of its slot. If there is no live sender, the range is copied
+    // from all owners that were not removed, because any of them may hold the last copy of a write.
     const sources = isSenderAlive ? [sender] : survivors;
     if (sources.some((source) => !node.liveness.isUp(source))) return;
     this.enter(range, sender, sources);
   }
 
-  /** For recovery: merges what the owner holds of this node's range that starts at `start`. */
+  /** Begins to copy the range at `start` from `owner` for recovery, unless a copy is under way. */
   recover(start: Position, owner: NodeId): void {
     if (this.underWay.has(start)) return;
     this.enter(this.node.ring.rangeAt(start), null, [owner], owner);
@@ -133,7 +133,7 @@ export class RangeReceiver {
     { start, end }: { readonly start: Position; readonly end: Position },
     after: KeyPlace | null,
   ): number {
-    // To a scan, equal ends do not mean the whole circle.
+    // A range with equal ends is the whole ring, which a scan expresses by having no bounds.
     return this.node.out.scan(
       "range-receiver",
       start === end ? {} : { from: start, to: end },
@@ -142,7 +142,9 @@ export class RangeReceiver {
     );
   }
 
-  /** A receiver asks for a page of the keys that this node holds of a range. */
+  /**
+   * Handles a peer's request for a page of the keys and digests that this node holds of a range.
+   */
   onListRequest(
     request: number,
     from: NodeId,
@@ -168,6 +170,7 @@ export class RangeReceiver {
     this.listings.set(this.scanRange({ start, end }, after), listing);
   }
 
+  /** Returns why this node must not list the range's keys for the peer, or null if it may. */
   private whyNotListed(
     from: NodeId,
     asked: PeerRequest & { method: "range.keys" },
@@ -187,11 +190,12 @@ export class RangeReceiver {
       return `${node.self} has yet to hear whether this is its last disk`;
     }
     if (asked.purpose === "recovery") {
-      // Another recovering owner takes what is here, complete or not: two of them must not wait for
-      // each other.
+      // A recovering owner may copy even from a disk that is being refilled. Otherwise two
+      // recovering owners would wait for each other.
       return owners.includes(from) ? null : `'${from}' does not own it as far as known`;
     }
-    // Whoever gives out what it holds knows of the move: then it agrees to the removal of no tombstone.
+    // A source must know of the move before it lists keys. Otherwise it could go on reaping
+    // tombstones of the range, or acknowledging a removed owner's writes, during the copy.
     const step = node.ring.steps.find((each) => each.range === range);
     if (node.out.guard("source-unaware", step?.receiver !== from)) {
       return `${node.self} has not heard that '${from}' takes over`;
@@ -202,10 +206,14 @@ export class RangeReceiver {
   }
 
   /**
-   * A damaged record is listed as well, although its digest is not known. It may have counted for an
-   * acknowledgement, so the receiver must not go on without it: fetching it fails until it is
-   * replaced. Likewise a record that was being stored when the request came, as another replica may have
-   * acknowledged it and lost it.
+   * Handles a scanned page, either for a peer's listing or for one of this node's transfers.
+   *
+   * A listing includes two kinds of keys with an unknown digest, which the peer must always fetch:
+   *
+   * - A damaged record may have counted towards a write's quorum, so the receiver must not go on
+   *   without it. Fetching that record fails until it has been repaired.
+   * - A version that this node was still storing may already have been acknowledged by another
+   *   replica, which may since have lost its disk.
    */
   onScanned(
     id: number,
@@ -239,7 +247,7 @@ export class RangeReceiver {
     if (found !== undefined) this.end(found.transfer);
   }
 
-  /** Not all keys of the page are known. If a receiver has asked for them, it has to ask again. */
+  /** Refuses the listing that waits for this scan, if any, because some keys could not be read. */
   refuseListing(id: number): void {
     const listing = this.takeListing(id);
     if (listing === undefined) return;
@@ -253,7 +261,9 @@ export class RangeReceiver {
     return listing;
   }
 
-  /** The transfer that has read this page of its own keys; undefined for other pages. */
+  /**
+   * Forgets the scan, and returns its transfer. Returns undefined if the scan was for a listing.
+   */
   private takeScan(id: number) {
     const transfer = this.scans.get(id);
     this.scans.delete(id);
@@ -279,18 +289,20 @@ export class RangeReceiver {
     );
   }
 
-  /** All sources were listed and all their keys are here: goes on to the next phase. */
+  /** Moves a transfer on to its next phase once it has fetched the keys of all its sources. */
   private onPassOver(conversation: Conversation, transfer: RangeTransfer): void {
     const { node } = this;
     const { start, end, epoch, sender, mergedFrom } = transfer;
-    // What was merged under an earlier register says nothing about the present owners.
+    // A recovery copy counts only if the range still has the same ends and epoch. Under a later
+    // register, the range may have other owners to copy from.
     if (mergedFrom !== null) this.end(transfer, exactRange(this.node, transfer) !== null);
     else if (transfer.phase === "copying" && transfer.isSenderAlive && sender !== null) {
       transfer.enter("fencing");
       this.node.calls.ask(conversation, sender, { method: "range.fence", start, end, epoch });
     } else {
       transfer.enter("saving");
-      // Ranges may have been cut meanwhile. The mark counts where the epoch is the same.
+      // The range may have been cut during the transfer. The copy counts only for the parts that
+      // still have the transfer's epoch.
       for (const part of node.ring.partsOf(transfer)) {
         const range = node.ring.rangeAt(part.start);
         if (node.ring.epochOf(range) !== epoch) continue;
@@ -307,7 +319,7 @@ export class RangeReceiver {
     }
   }
 
-  /** The mark that the range is complete is durable: its register may be advanced. */
+  /** Asks the register writer to make this node an owner, once the `filled` mark is durable. */
   onFilled(id: number): void {
     const { conversation, transfer } = this.find(id);
     const { start, end, epoch, sender } = transfer;
@@ -339,6 +351,9 @@ export class RangeReceiver {
     } else this.end(transfer);
   }
 
+  /**
+   * Fetches a page's keys, at most `transferKeysMax` at a time, and then continues the transfer.
+   */
   private pump(conversation: Conversation, transfer: RangeTransfer): void {
     const { node } = this;
     const [source] = transfer.sources;
@@ -374,7 +389,7 @@ export class RangeReceiver {
     if (!this.node.records.change(pull.key, merge, this.node.out)) this.finishPull(pull, false);
   }
 
-  /** The fetched record was merged into this node's disk, or the merge failed. */
+  /** Ends the fetch of a key once its record is stored on this node, or could not be stored. */
   onMerged(id: number, wentWell: boolean): void {
     const pull = this.node.conversations.find(id, KeyPull)?.coordinator;
     if (pull !== undefined) this.finishPull(pull, wentWell);
@@ -391,14 +406,14 @@ export class RangeReceiver {
     this.pump(conversation, transfer);
   }
 
-  /** A call failed or stayed silent. */
+  /** Ends a transfer whose call has failed or timed out. */
   onFailed(transfer: RangeTransfer): void {
     this.end(transfer);
   }
 
   /**
-   * Ends the transfer, successful or not. If the range still has to move, the next tick starts it
-   * again. `isMerged`: for a recovering node, everything that the owner holds was merged.
+   * Ends a transfer, successful or not. If the range still has to move, a later tick starts a new
+   * transfer. `isMerged` is true if a recovery copy has merged everything that its source holds.
    */
   private end(transfer: RangeTransfer, isMerged = false): void {
     const { id, start, mergedFrom } = transfer;

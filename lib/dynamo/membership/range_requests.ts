@@ -1,13 +1,13 @@
-/** How a node finds the range that a peer's request names, and refuses a request that is outdated. */
+/** Finds the range that a peer's request names, and refuses requests that are outdated. */
 import type { NodeContext } from "../node_context.ts";
 import type { Position } from "../ring/position.ts";
 import type { RangeRegister } from "../ring/ring_state.ts";
 import { refusal } from "../types/errors.ts";
 
-/** A range as a request names it. The numbers of ranges differ from node to node. */
+/** A range as a request names it: by its ends and epoch, since range numbers differ among nodes. */
 export type NamedRange = Pick<RangeRegister, "start" | "end" | "epoch">;
 
-/** Returns the number of the range with exactly these ends and this epoch, or null if there is none. */
+/** Returns the number of the range with exactly these ends and this epoch, or else null. */
 export function exactRange(
   { ring, out }: NodeContext,
   { start, end, epoch }: NamedRange,
@@ -19,7 +19,10 @@ export function exactRange(
   return isSame ? index : null;
 }
 
-/** The refusal carries this node's registers of the range, so that the peer can catch up. */
+/**
+ * Refuses a peer's request about a range with `ring-moved`. The refusal carries this node's durable
+ * register at `start`, unless that is the initial register, so that the peer can catch up.
+ */
 export function refuseMoved(
   node: NodeContext,
   request: number,

@@ -1,11 +1,11 @@
 /**
- * The sender of a range is the owner that gives the range up.
+ * Acts for the sender of a range, which is the owner that gives the range up.
  *
- * The sender fences the range when the receiver asks it to: it refuses new requests, finishes those
- * that it has begun, and makes the fence durable before it answers. From then on everything that it
- * ever acknowledged can be copied, and it never acknowledges or answers anything again under that
- * epoch. Quorums of the other owners still meet, as at most one owner is missing. Only the next
- * epoch ends the fence, and only the register writer begins one (`register_writer.ts`).
+ * The sender fences the range when the receiver asks it to. It refuses new requests, finishes the
+ * changes that it has begun, and makes the fence durable before it answers. The receiver can then
+ * copy every write that the sender has acknowledged, because the sender never serves the range as
+ * an owner again in that epoch. Only a later epoch ends the fence, and only the register writer
+ * begins one (`register_writer.ts`). See "Moving a range" in docs/design.md.
  */
 import type { NodeContext } from "../node_context.ts";
 import { isWithin } from "../ring/ownership.ts";
@@ -18,17 +18,21 @@ import { assert } from "../util/assert.ts";
 import { exactRange, type NamedRange, refuseMoved } from "./range_requests.ts";
 import type { RegisterWriter } from "./register_writer.ts";
 
-/** A fence that is not durable yet. It waits until the changes that were under way have ended. */
+/**
+ * A fence that is in effect but not durable yet. It is saved once no record of its range is being
+ * changed, so that the receiver's last copy cannot miss a write that the sender is still storing.
+ */
 interface Fencing {
-  /** The receiver's last request; null when the range has no receiver. */
+  /** The receiver's latest request for the fence; null if the range has no receiver. */
   request: number | null;
   readonly mark: LocalMark;
-  /** True once the fence waits only for the disk. */
+  /** True once the changes under way have ended, and the fence is being saved. */
   isSaving: boolean;
 }
 
 /**
- * A call to a register writer, to advance a range that this node gives up or wants to serve again.
+ * A call that asks a register writer for a range's next epoch, without a receiver: to give the
+ * range up, to lift a fence, or to find out whether this node has become an owner.
  */
 export class AdvanceCall {
   readonly kind = "advance";
@@ -37,9 +41,13 @@ export class AdvanceCall {
 
 export class RangeSender {
   private fencing: Fencing[] = [];
-  /** Ranges for which a register writer has been asked, by start. */
+  /** The starts of the ranges for which a call to the register writer is in flight. */
   private readonly asked = new Set<Position>();
-  /** Fences that were guaranteed to a receiver, by start. A range may have grown beyond its fence since. */
+  /**
+   * The fences that this node has made durable and reported in this boot, by their start. Only the
+   * assertion in `requireUnfenced` depends on them. Each fence keeps its own ends, because its
+   * range may since have been joined with a neighbour.
+   */
   private readonly promised = new Map<Position, NamedRange>();
 
   constructor(
@@ -47,13 +55,17 @@ export class RangeSender {
     private readonly registerWriter: RegisterWriter,
   ) {}
 
-  /** If this node gives up a range that has no receiver, it fences the range and asks for the step. */
+  /**
+   * Gives up a range that has no receiver, if this node is its sender. The node fences the range,
+   * and then asks the register writer for a register without this node.
+   */
   onStepWithoutReceiver({ range, sender }: OwnerStep): void {
     const { membership, records, ring, self } = this.node;
     if (sender !== self) return;
     const { start, end } = ring.range(range);
     if (!membership.isFenced(range)) this.fence(range, null);
-    // A fence that was set again after a lost disk has not waited for the changes under way.
+    // A fence that recovery has set (`recovery/lost_fences.ts`) has not waited for the changes
+    // under way. So the node waits for those changes here, before it gives the range up.
     else if (!this.isFencing(range) && !records.isBusyWithin(start, end)) {
       this.askRegisterWriter(range, sender);
     }
@@ -86,14 +98,15 @@ export class RangeSender {
     const { node } = this;
     const { start, end } = node.ring.range(range);
     const mark: LocalMark = { start, end, epoch: node.ring.epochOf(range), mark: "fenced" };
-    // The fence takes effect at once, and becomes durable when the changes under way have ended.
+    // The fence takes effect at once, but is saved only after the changes under way have ended.
     node.membership.fence(mark);
     const underWay = this.fencing.find(({ mark: { start, end, epoch } }) =>
       start === mark.start && end === mark.end && epoch === mark.epoch
     );
     if (underWay === undefined) this.fencing.push({ request, mark, isSaving: false });
     else {
-      // A repeated request must not restart the fence, or a slow disk would never finish it.
+      // A repeated request takes the place of the earlier request, but must not restart the fence.
+      // Otherwise a slow disk might never finish the fence before the receiver's timeout.
       if (underWay.request !== null) {
         refuseMoved(node, underWay.request, start, end, "the fence was asked for again");
       }
@@ -103,8 +116,9 @@ export class RangeSender {
   }
 
   /**
-   * Asserts that this node may acknowledge a write of the key as an owner. Once a fence is promised,
-   * the successor counts in this node's place, and one write would count on both nodes.
+   * Asserts that this node may acknowledge a write of the key as an owner. After this node has
+   * reported a fence, the receiver may have made its last copy, and would inherit this node's slot
+   * without the write.
    */
   requireUnfenced(key: string): void {
     const { ring } = this.node;
@@ -115,12 +129,15 @@ export class RangeSender {
     assert(!isPromised, "a fenced range is not acknowledged under its epoch", key, epoch);
   }
 
+  /**
+   * True if the range's fence is not durable yet, or a call to its register writer is in flight.
+   */
   private isFencing(range: number): boolean {
     const { start } = this.node.ring.range(range);
     return this.fencing.some(({ mark }) => mark.start === start) || this.asked.has(start);
   }
 
-  /** Saves each fence once no record in its range is being changed. */
+  /** Saves each pending fence whose range has no record that is being changed. */
   settleFences(): void {
     const { node } = this;
     for (const fencing of this.fencing) {
@@ -139,7 +156,8 @@ export class RangeSender {
     const { request } = this.fencing.find((each) => each.mark === mark) as Fencing;
     this.fencing = this.fencing.filter((each) => each.mark !== mark);
     const { ring } = this.node;
-    // Earlier epochs do not come back, and ranges may begin elsewhere by now.
+    // Delete the fences of past epochs from the map. Their ranges may have other starts by now, so
+    // a later fence would not always replace them.
     for (const { start, epoch } of this.promised.values()) {
       if (ring.epochOf(ring.rangeAt(start)) !== epoch) this.promised.delete(start);
     }
@@ -152,7 +170,10 @@ export class RangeSender {
     if (range !== null) this.askRegisterWriter(range, this.node.self);
   }
 
-  /** Asks for fences to be lifted where the plan has changed and this node stays an owner. */
+  /**
+   * Asks for a new epoch of each fenced range that this node is not about to give up, which lifts
+   * the fence. Such a fence is left when a plan changes, or when recovery has fenced all ranges.
+   */
   private liftIdleFences(): void {
     const { node } = this;
     const leaving = new Set(
@@ -165,9 +186,10 @@ export class RangeSender {
   }
 
   /**
-   * A leaving node may have copied a range and missed the register writer's answer. The node asks for
-   * the next epoch, so it either learns that it owns the range or never will own it. The node waits
-   * until it receives no more ranges, because each new epoch would make its own transfer fail.
+   * Finds out whether this leaving node owns ranges without knowing it. The node may have copied a
+   * range and missed the register writer's answer. So it asks for the range's next epoch: either it
+   * learns that it is an owner, or its earlier request can no longer succeed. The node waits until
+   * it is the receiver of no range, because each new epoch would make its own transfer fail.
    */
   private settleTakeovers(): void {
     const { membership, ring, self } = this.node;

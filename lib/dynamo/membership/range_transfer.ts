@@ -1,14 +1,21 @@
 /**
- * One range on its way to this node, the receiver (SOSP 2007, section 4.9: bootstrapping a new node),
- * as bookkeeping; `RangeReceiver` asks and listens.
+ * Tracks the transfer of one range to this node, the receiver (SOSP 2007, section 4.9).
+ * `RangeReceiver` sends the calls. For the reasons, see "Moving a range" in docs/design.md.
  *
- * It copies what the sender holds while the sender goes on serving; has the sender fence itself; copies
- * what came in between, which is little; makes it durable that it has everything; and asks the range's
- * register writer to advance the register. Where the sender is dead, it copies from every surviving owner
- * instead, and there is no sender to fence.
+ * A transfer has these phases:
  *
- * An owner that recovers copies in the same way what another owner holds (`holdings.ts`): nothing is
- * fenced, and no register changes.
+ * 1. `reading`: the receiver reads the digests of the records that it already holds.
+ * 2. `copying`: it lists the sender's keys and fetches what differs, while the sender still serves.
+ * 3. `fencing`: it asks the sender to fence the range.
+ * 4. `closing`: it lists the keys again, and fetches what was written before the fence took effect.
+ * 5. `saving`: it stores the mark `filled`, which says that its copy is finished.
+ * 6. `advancing`: it asks the register writer for a new epoch in which it is an owner.
+ *
+ * A node that is copied from is a *source*. If the sender was removed, or no owner gives the range
+ * up, all owners that were not removed are sources, and phases 3 and 4 are skipped.
+ *
+ * A *recovery copy* (`recovery/holdings.ts`) uses phases 1 and 2 to merge what one other owner
+ * holds. It sets no fence and changes no register.
  */
 import { hexOf, recordDigest, type TreeHash } from "../repair/merkle.ts";
 import type { Position } from "../ring/position.ts";
@@ -19,7 +26,7 @@ import type { PeerReply } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 
-/** Which phases may follow which. Only where no sender is alive to fence is `saving` next to `copying`. */
+/** The phases that may follow each phase. Only a transfer without a live sender skips the fence. */
 const NEXT_PHASES: Readonly<Record<TransferPhase, readonly TransferPhase[]>> = {
   reading: ["copying"],
   copying: ["fencing", "saving"],
@@ -29,33 +36,53 @@ const NEXT_PHASES: Readonly<Record<TransferPhase, readonly TransferPhase[]>> = {
   advancing: [],
 };
 
-/** A source lists a key with this while its record is damaged, lost or changing. Two such may well differ. */
+/**
+ * The digest under which a source lists a key whose record is damaged, lost or still being stored.
+ * This digest says nothing about the record's versions, so the receiver always fetches such a key.
+ */
 const UNKNOWN = hexOf(recordDigest("", []));
 
 export class RangeTransfer {
   readonly kind = "transfer";
   private current: TransferPhase = "reading";
-  /** Where the page under way begins; null at the beginning. */
+  /** Where the source's next page of keys begins; null before its first page and after its last. */
   after: KeyPlace | null = null;
-  /** By key, the digest of a source's record that this node already holds. */
+  /**
+   * For each key, the digest of a record whose versions this node holds: at first its own record,
+   * and later the one that it last fetched. A key that a source lists with this digest is skipped.
+   */
   private readonly covered = new Map<string, TreeHash>();
+  /** The keys of the current page that have yet to be fetched. */
   readonly queue: KeyDigest[] = [];
-  /** Keys being fetched. */
+  /** The number of keys that are being fetched or stored. */
   pulling = 0;
-  /** A key could not be fetched. */
+  /**
+   * True if a key could not be fetched or stored. The transfer then ends after the current page.
+   */
   hasFailed = false;
-  /** Keys copied so far. */
+  /** The number of records that the transfer has fetched and stored so far. */
   keys = 0;
-  /** Whether it can be asked to fence itself: then it is the only source. */
+  /** True if the range has a sender that was not removed. That sender is then the only source. */
   readonly isSenderAlive: boolean;
-  /** Whose keys are still to be listed in this pass, the current one first. */
+  /** The nodes that have yet to be copied from in this phase, with the current source first. */
   sources: NodeId[];
-  /** Whether all was copied from a source whose disk has ever been complete. */
+  /**
+   * True once the transfer has copied all keys from a source on which the range was complete. The
+   * range then becomes complete on this disk too. The phase `closing` resets the flag, so with a
+   * live sender only the copy after the fence counts.
+   */
   hasCompleteSource = false;
-  /** The missing disks that the sources have named. */
+  /**
+   * The missing disks that the sources have reported. They count towards a doubt about the range.
+   */
   readonly missing: MissingDisk[] = [];
-  /** Goes with every further call of this pass over the source, so that one disk answers them all. */
+  /**
+   * The boot number with which the current source has listed its keys. Further listings and fetches
+   * carry it, and a source that has restarted refuses them. Otherwise a transfer could take its
+   * keys from one disk and their records from an emptier one. `onSourceDone` clears the number.
+   */
   sameLife: { readonly listedBy?: number } = {};
+  /** True if any page of the current source has said that the range was never complete there. */
   private isSourceIncomplete = false;
 
   constructor(
@@ -63,12 +90,13 @@ export class RangeTransfer {
     readonly start: Position,
     readonly end: Position,
     readonly epoch: number,
+    /** The range's number when the transfer began. Ranges may have been renumbered since. */
     readonly range: number,
-    /** Null when an owner is added without another giving way. */
+    /** The owner that gives the range up; null if none does, and in a recovery copy. */
     readonly sender: NodeId | null,
     sources: readonly NodeId[],
     readonly startedAt: Micros,
-    /** The owner that a recovering owner merges the range from; null where the range moves. */
+    /** The source of a recovery copy; null in a transfer that moves the range. */
     readonly mergedFrom: NodeId | null = null,
   ) {
     this.sources = [...sources];
@@ -99,13 +127,13 @@ export class RangeTransfer {
       "a transfer has every key before it advances",
       left,
     );
-    // The sender may have taken writes since the first pass, and then lost its disk. So only the pass
-    // behind the fence can show that the range is complete.
+    // The sender may have taken writes since the first copy, and then lost its disk. So only the
+    // copy after the fence can show that the range is complete.
     if (phase === "closing") this.hasCompleteSource = false;
     this.current = phase;
   }
 
-  /** The next key to fetch, if fewer than `most` are under way. */
+  /** Takes the next key to fetch from the queue, if fewer than `most` fetches are under way. */
   startPull(most: number): KeyDigest | undefined {
     if (this.pulling >= most) return undefined;
     const next = this.queue.shift();
@@ -123,11 +151,13 @@ export class RangeTransfer {
     for (const [key, digest] of keys) this.covered.set(key, digest);
   }
 
-  /** A page of a source's keys: queues those that this node does not hold yet. */
+  /** Takes in a page of a source's keys, and queues those whose records this node may lack. */
   onPage(
     { keys, next, incomplete, bootNumber, missing = [] }: PeerReply & { status: "keys" },
   ): void {
-    // A source that ends its own copy between two pages has not had all for the first.
+    // The missing disks are taken from a source's first page of keys. A source that finishes its
+    // own refill between two pages stops reporting them, but it listed its first page before it had
+    // all its data.
     if (this.after === null) this.missing.push(...missing);
     this.isSourceIncomplete ||= incomplete === true;
     if (bootNumber !== undefined) this.sameLife = { listedBy: bootNumber };
@@ -137,7 +167,7 @@ export class RangeTransfer {
     }
   }
 
-  /** All keys of the current source are here. */
+  /** Moves on to the next source, after all keys of the current source have been fetched. */
   onSourceDone(): void {
     this.sources.shift();
     this.sameLife = {};
@@ -150,13 +180,15 @@ export class RangeTransfer {
     this.keys++;
   }
 
-  /** Whether all keys of the page that has arrived are here. */
+  /**
+   * True if no key of the current page is queued or being fetched. Some fetches may have failed.
+   */
   get isPageDone(): boolean {
     return this.queue.length === 0 && this.pulling === 0;
   }
 }
 
-/** One key being fetched from a source. */
+/** The fetch of one key's record from a source of a transfer. */
 export class KeyPull {
   readonly kind = "key-pull";
   constructor(

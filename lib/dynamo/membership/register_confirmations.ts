@@ -1,8 +1,10 @@
 /**
- * Which of a register writer's registers the other owners have on their disks.
+ * Tracks which of a register writer's registers the other owners have stored. The writer needs
+ * these confirmations before it skips epochs to join ranges.
  *
- * Each of them may become the writer's successor, and then counts from the epoch that it knows
- * (`epochs.ts`). One that knows of the writer's removal refuses the call, and so confirms nothing.
+ * Any other owner may become the writer's successor, and would count from the epoch that it knows
+ * (`epochs.ts`). So the writer may only skip from an epoch that all owners have stored. An owner
+ * that already knows of the writer's removal refuses the call, and so confirms nothing.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { RangeRegister } from "../ring/ring_state.ts";
@@ -20,18 +22,22 @@ export class ConfirmCall {
 }
 
 export class RegisterConfirmations {
+  /** The owners to which a `range.confirm` call is in flight. */
   private readonly asked = new Set<NodeId>();
-  /** What each owner has confirmed last, as {@link nameOf} writes it. */
+  /** The registers in each owner's latest confirmation, as {@link nameOf} writes them. */
   private readonly confirmed = new Map<NodeId, ReadonlySet<string>>();
 
   constructor(private readonly node: NodeContext) {}
 
-  /** Whether all other owners have confirmed the register. */
+  /** True if all other owners have stored the register. */
   isConfirmed(register: RangeRegister): boolean {
     return this.missing(register).length === 0;
   }
 
-  /** Asks for the confirmations that these registers lack. Without registers it forgets all. */
+  /**
+   * Asks each owner that is up for the confirmations that these registers still lack. No owner is
+   * asked until this node's view is durable. An empty list clears all confirmations.
+   */
   collect(registers: readonly RangeRegister[]): void {
     const { node } = this;
     if (registers.length === 0) this.confirmed.clear();
@@ -47,7 +53,10 @@ export class RegisterConfirmations {
     }
   }
 
-  /** The other owners that may not have the register. All know epoch 1, the initial configuration. */
+  /**
+   * Returns the other owners that have yet to confirm the register. A register of epoch 1 needs no
+   * confirmation, because every node has it from the initial configuration.
+   */
   private missing(register: RangeRegister): NodeId[] {
     if (register.epoch === 1) return [];
     const name = nameOf(register);
@@ -55,12 +64,14 @@ export class RegisterConfirmations {
       .filter((id) => id !== this.node.self && !this.confirmed.get(id)?.has(name));
   }
 
-  /** Answers a register writer once its registers are durable here. */
+  /** Merges a register writer's registers, and answers once they are durable on this node. */
   onAsked(request: number, { state }: RequestOf<"range.confirm">): void {
     this.node.registry.learn(state, { kind: "respond", request, reply: { status: "stored" } });
   }
 
-  /** `reply` is null when the call has failed. */
+  /**
+   * Records an owner's answer to a `range.confirm` call. `reply` is null if the call has failed.
+   */
   onReply({ id, owner, registers }: ConfirmCall, reply: PeerReply | null): void {
     this.node.conversations.end(id);
     this.asked.delete(owner);

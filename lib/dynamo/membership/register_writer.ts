@@ -1,9 +1,11 @@
 /**
- * The register writer of a range is its first owner. Only that node advances the range's register,
- * so each range has one history. A new register is durable before any peer gets it.
+ * Acts for the register writer of a range, which is the range's first owner that was not removed.
+ * Only that node advances the range's register, so each range has one history. A new register is
+ * durable before any peer gets it. See "Moving a range" in docs/design.md.
  *
- * If the plan changes and a fence (`range_sender.ts`) is no longer needed, the register writer lifts
- * the fence with the next epoch. A late receiver is then refused.
+ * If the plan changes and a fence (`range_sender.ts`) is no longer needed, the register writer
+ * lifts the fence with a new epoch that has the same owners. A receiver that still asks to take
+ * over in the old epoch is then refused.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { OwnerStep } from "../ring/ring.ts";
@@ -24,7 +26,7 @@ export class RegisterWriter {
     this.confirmations = new RegisterConfirmations(node);
   }
 
-  /** Returns the range's first owner that was not removed. */
+  /** Returns the range's first owner that was not removed, or else its first planned owner. */
   registerWriterOf(range: number): NodeId {
     const { ring, membership } = this.node;
     const registerWriter = ring.primaries(range).find((id) =>
@@ -34,9 +36,10 @@ export class RegisterWriter {
   }
 
   /**
-   * Makes the planned steps that have no receiver and no live sender: only the order of the owners
-   * changes, or a removed owner goes without a successor. A live sender must fence its range first,
-   * so the other steps without a receiver go to `onLiveSender`.
+   * Advances this node's registers for the planned steps that need no transfer and no fence: either
+   * only the order of the owners changes, or a removed owner goes without a successor. A step with
+   * a live sender and no receiver is passed to `onLiveSender`, because that sender must fence
+   * first.
    */
   makeStepsWithoutReceiver(onLiveSender: (step: OwnerStep) => void): void {
     const { node } = this;
@@ -54,7 +57,7 @@ export class RegisterWriter {
     this.publish(turns);
   }
 
-  /** Joins neighbouring ranges once all their owners have confirmed their registers. */
+  /** Joins neighbouring ranges once all their owners have confirmed the present registers. */
   joinRanges(): void {
     const { confirmations, node: { ring } } = this;
     const groups = this.joinable().filter((group) =>
@@ -68,7 +71,9 @@ export class RegisterWriter {
     this.publish(ready.flatMap((group) => joiningRegisters(ring, group, next)));
   }
 
-  /** True if this node has ranges to join, now or once their data is complete. */
+  /**
+   * True if this node is the register writer of ranges to be joined, even if it must still wait.
+   */
   get mayJoin(): boolean {
     return this.joinable().length > 0;
   }
@@ -81,9 +86,10 @@ export class RegisterWriter {
   }
 
   /**
-   * True if this node may advance the range's register now. A node with a replaced disk may not know
-   * that the register has advanced already. It knows once it has copied the range from all other
-   * owners, because they list their keys only to a node that names the present epoch.
+   * True if this node is the range's register writer, and may begin a new epoch now. A node with a
+   * replaced disk may not know that the register has already advanced. So it waits until it has
+   * copied the range from all other owners, which list their keys only if the request names the
+   * epoch that they know. It also waits until those owners have stored its `epochsFrom`.
    */
   private mayAdvance(range: number): boolean {
     if (this.registerWriterOf(range) !== this.node.self) return false;
@@ -93,13 +99,15 @@ export class RegisterWriter {
   }
 
   /**
-   * True if these nodes know from which epoch on this node's registers count (`epochs.ts`). Each of
-   * them has then also told this node which ranges it owns, which it may have lost with its disk.
+   * True if all active nodes among `nodes` have stored this node's `epochsFrom` (`epochs.ts`), or
+   * if this node needs no such bound. A peer that has stored the bound has also compared its view
+   * with this node's view. So the peer has told this node of any range that this node owns but has
+   * forgotten with its lost disk.
    */
   isKnownTo(nodes: readonly NodeId[]): boolean {
     const { membership, recovery, self } = this.node;
-    // A node on an empty disk can hear of a register before it hears that it is a member. Until then,
-    // it cannot know that it had another disk.
+    // A node on an empty disk can hear of a register before it hears of its own membership entry.
+    // Without that entry, the node cannot know whether it had another disk.
     if (recovery.isUnregistered || membership.entry(self) === undefined) return false;
     if (membership.entry(self)?.epochsFrom === undefined) return true;
     return nodes.every((id) =>
@@ -108,7 +116,13 @@ export class RegisterWriter {
   }
 
   /**
-   * Advances the register if the step that is asked for is the next one in this node's own plan.
+   * Handles a request for a range's next epoch. The register advances in two cases:
+   *
+   * - The request names no sender and no receiver, and the caller is not about to give the range
+   *   up. The new epoch keeps the same owners, and so only lifts fences.
+   * - The request names the sender and the receiver of the range's next step in this node's plan.
+   *
+   * `request` is null if this node is the caller, and needs no answer.
    */
   advance(request: number | null, from: NodeId, asked: RequestOf<"range.advance">): void {
     const { node } = this;
@@ -143,7 +157,10 @@ export class RegisterWriter {
     return nextEpoch(this.node.membership, range, this.node.self, this.node.out);
   }
 
-  /** Registers from peers are accepted as they come. Only this node's changes to them are checked. */
+  /**
+   * Asserts that a register which this node has made is well formed, and returns it. Registers from
+   * peers are not checked, so the assertions are skipped if the present register repeats an owner.
+   */
   private checked(range: number, register: RangeRegister): RangeRegister {
     const { ring } = this.node;
     const { start, owners, slots = [] } = register;
@@ -166,7 +183,8 @@ export class RegisterWriter {
         if (id !== node.self && node.membership.isActive(id)) concerned.add(id);
       }
     }
-    // Owners must know whether one that goes without a successor has left or was removed.
+    // A register with fewer than N owners is sent with the members' entries. The remaining owners
+    // must know whether the former owner has left or was removed: only a removed disk is missing.
     const isShort = registers.some(({ owners }) => owners.length < node.config.n);
     const members = isShort ? node.membership.state().members : [];
     const state: MembershipState = { members, tokens: [], registers };

@@ -1,31 +1,39 @@
 /**
- * Keeps a share of an overloaded node for the transfers of ranges. A transfer is a chain of calls, and
- * each waits behind the requests that the node has accepted. With a long queue the calls time out, and
- * the join that should relieve the cluster stalls. So while ranges move, a node that falls behind
- * accepts fewer requests of clients, until its queue is short.
+ * Reserves a share of an overloaded node for the transfers of ranges. A transfer is a chain of
+ * calls, and each call waits behind the requests that the node has accepted. With a long queue the
+ * calls time out, and the join that should relieve the cluster stalls. So while ranges move, a node
+ * that falls behind accepts fewer client requests, until its queue is short.
  *
- * The core cannot see the queue of its host. But a timer waits in that queue too, so the delay of a
- * timer tells how long the queue is.
+ * The core cannot see its host's queue. But the tick of `MembershipActs` waits in that queue too,
+ * so the tick's delay shows how long the queue is.
  */
 import type { Micros } from "../types/ids.ts";
 
-/** The limit begins when two ticks in a row are this late. One may follow a pause of the process. */
+/**
+ * Client requests are limited once two ticks in a row come more than this late. A single late tick
+ * may only mean that the process was paused.
+ */
 const OVERLOADED_US = 100_000;
-/** With so few requests in flight, clients are not what slows the node down. */
+/** With at most this many requests in flight, a late tick does not start a limit on clients. */
 const FEW_REQUESTS = 16;
-/** From then on, a tick that is this late halves the limit, and any other lets it grow. */
+/**
+ * While client requests are limited, a tick that is more than this late sets the limit to half of
+ * the limit or of the requests in flight, whichever is less. Any other tick raises the limit.
+ */
 const LATE_US = 50_000;
 const GROWTH = 1.125;
 const LIMIT_MIN = 2;
-/** A limit that has grown beyond this is lifted. */
+/** Once the limit on client requests exceeds this, the next tick that is not late lifts it. */
 const LIMIT_MAX = 4_096;
 
 export class TransferShare {
-  /** The most requests of clients that may be in flight. */
+  /** The most client requests that may be in flight; `Infinity` while there is no limit. */
   limit = Infinity;
   private wasOverloaded = false;
 
-  /** A tick has come `lateUs` after its time, while ranges move. */
+  /**
+   * Adjusts the limit on client requests after a tick that came `lateUs` late while ranges move.
+   */
   onTick(lateUs: Micros, inFlight: number): void {
     const isOverloaded = lateUs > OVERLOADED_US && inFlight > FEW_REQUESTS;
     const isBehind = this.limit === Infinity
@@ -36,13 +44,13 @@ export class TransferShare {
     else this.limit = this.limit > LIMIT_MAX ? Infinity : Math.ceil(this.limit * GROWTH);
   }
 
-  /** No range moves, so clients may have the whole node. */
+  /** Lifts the limit on client requests, because no range is moving. */
   release(): void {
     this.limit = Infinity;
     this.wasOverloaded = false;
   }
 
-  /** Why a further request of a client is refused; null if there is room for it. */
+  /** Returns why a further client request must be refused, or null if there is room for it. */
   whyFull(inFlight: number): string | null {
     if (inFlight < this.limit) return null;
     return `This node is overloaded while ranges move, and takes only ${this.limit} requests ` +
