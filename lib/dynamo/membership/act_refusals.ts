@@ -1,33 +1,38 @@
 /**
- * What to do when a member refuses to plan or commit a membership change. Real processes and the
- * simulator follow the same rules. Changes are requested repeatedly, so a lost answer does no harm:
- * the next answer says that the change is already complete.
+ * Decides what a caller does when a member refuses to plan or commit a membership change. Real
+ * processes and the simulator follow the same rules. A caller repeats its request until it gets a
+ * final answer. So a lost answer does no harm: the next answer says that the change was already
+ * made.
  */
 import type { MemberStatus } from "../types/ids.ts";
 import type { MembershipAct } from "../types/membership_plan.ts";
 
-/** A `DynamoError`, or the problem that REST makes of it. */
+/** A member's refusal: either a `DynamoError`, or the REST API's form of that error. */
 interface ActRefusal {
   readonly code: string;
   readonly message: string;
 }
 
 type AfterRefusal =
-  /** The reason is temporary. */
+  /** The reason for the refusal may be temporary, so the caller repeats its request. */
   | "ask-again"
-  /** The change is already complete, or impossible. */
+  /** The membership change was already made, or is impossible. */
   | "give-up"
-  /** The change is possible with another data directory. */
+  /** The node can join only with an empty data directory. */
   | "join-empty";
 
-/** The membership has changed since the plan was made: make a new plan at once. */
+/**
+ * True if a commit was refused because the membership has changed since the plan was made. The
+ * caller can make a new plan at once.
+ */
 export function isPlanOutdated({ code }: Pick<ActRefusal, "code">): boolean {
   return code === "ring-moved";
 }
 
 /**
- * Whether a node that is known with this status is, for the change, still a member: one that has joined,
- * or that has yet to go. `memberStatus`: null for an unknown node.
+ * True if the node that a membership change concerns counts as a member for that change. For a
+ * join, this means that the node has already joined and was not removed. For any other change, it
+ * means that the change has yet to be made. `memberStatus` is null for an unknown node.
  */
 export function isMemberFor({ kind }: MembershipAct, memberStatus: MemberStatus | null): boolean {
   if (kind === "join") return memberStatus !== null && memberStatus !== "removed";
@@ -35,8 +40,10 @@ export function isMemberFor({ kind }: MembershipAct, memberStatus: MemberStatus 
 }
 
 /**
- * `refusal`: null when no answer came. `isMember`: whether any member believes that the node which joins,
- * leaves or is removed is a member: see {@link isMemberFor}.
+ * Returns what the caller should do after its request for a membership change has failed. `refusal`
+ * is null if no answer came. `isMember` is the result of {@link isMemberFor} for the node that
+ * joins or goes. It should reflect what any member knows, because the member that refused may lag
+ * behind.
  */
 export function afterRefusal(
   act: MembershipAct,
@@ -48,29 +55,32 @@ export function afterRefusal(
   switch (act.kind) {
     case "join":
       if (/with the data that it was removed with/.test(message)) return "join-empty";
-      // Some members may not know yet that a node which joins again was removed.
+      // If the joining node is no member, a refusal may only mean that the member that refused has
+      // yet to hear of the node's earlier removal. So the caller asks again.
       return isMember && !isNewcomerSilent(message) ? "give-up" : "ask-again";
     case "leave":
     case "remove":
     case "replace":
-      // A member may remember that the node was removed, and not know yet that it has joined again.
+      // The member that refused may know that the node once left or was removed, but not yet that
+      // the node has joined again.
       if (isMember && isGoneAlready(message)) return "ask-again";
-      // Failure detection soon ends the belief that a dead node is alive.
+      // A refusal because the node is alive is temporary if the node has in fact stopped: the
+      // failure detector will soon notice.
       return isBelievedAlive(message) || isNewcomerSilent(message) ? "ask-again" : "give-up";
   }
 }
 
-/** The member believes that the node to be removed or replaced is up. */
+/** True if the refusal says that the node to be removed or replaced is still alive. */
 export function isBelievedAlive(message: string): boolean {
   return /as it is alive/.test(message);
 }
 
-/** For the member that was asked, the change is complete. */
+/** True if the refusal says that the node is unknown, is leaving, has left or was removed. */
 function isGoneAlready(message: string): boolean {
   return /as it is (no member|leaving already|left|removed);/.test(message);
 }
 
-/** The joining node could not be called: it is still starting, or down for a while. */
+/** True if the refusal says that the joining node did not answer: it may still be starting. */
 function isNewcomerSilent(message: string): boolean {
   return /Cannot (join|replace) with the node at/.test(message);
 }

@@ -1,4 +1,4 @@
-/** What the initial configuration says of a member, without searching it. */
+/** Indexes the members and tokens of the initial configuration, so that lookups need no search. */
 import type { Position } from "../ring/position.ts";
 import type { Token } from "../ring/ring_state.ts";
 import type { Member, NodeId } from "../types/ids.ts";
@@ -11,7 +11,7 @@ interface InitialIndex {
   readonly positionsOf: ReadonlyMap<NodeId, readonly Position[]>;
 }
 
-/** Simulated nodes of one cluster share the configuration, and so its index. */
+/** Caches one index for each configuration, which all simulated nodes of a cluster share. */
 const indexes = new WeakMap<InitialClusterConfig, InitialIndex>();
 
 export function initialIndexOf(initialConfig: InitialClusterConfig): InitialIndex {

@@ -1,13 +1,13 @@
 /**
- * The membership as this node knows it: who belongs to the cluster, which tokens they *should* hold,
- * and who *does* hold each range until the data has moved (SOSP 2007, section 4.8).
+ * Holds this node's view of the membership: who belongs to the cluster, which tokens each member
+ * *should* hold, and who *does* own each range until the data has moved (SOSP 2007, section 4.8).
  *
- * All of it is versioned entries of which the newer wins, so views that were told the same things
- * are the same, in whatever order they heard them; only what differs from the initial configuration
- * travels. A member that leaves keeps its entry: a forgotten node could come back with old data.
- * `FORMER_MEMBERS_MAX` bounds their number.
+ * The view consists of versioned entries, and the newer entry wins. So nodes that have heard the
+ * same news have the same view, whatever the order of the news. Only entries that differ from the
+ * initial configuration are stored and sent. A former member keeps its entry, because a forgotten
+ * node could come back with old data (see `FORMER_MEMBERS_MAX`).
  *
- * A change of one entry costs little in a large cluster: what follows from the other entries is kept.
+ * A merge reuses what it can of the previous ring, so a small change is cheap in a large cluster.
  */
 import { type Interval, Ownership, registersOf, requireSuccession } from "../ring/ownership.ts";
 import type { Position } from "../ring/position.ts";
@@ -28,10 +28,10 @@ import { plannedTokens } from "./planned_tokens.ts";
 
 const MEMBER_STATUSES: readonly MemberStatus[] = ["member", "leaving", "left", "removed"];
 
-/** The result of membership changes; null until there is one. */
+/** A view's changes to the initial configuration. They are created by the first merge or mark. */
 interface Changed {
   readonly entries: Map<NodeId, MemberEntry>;
-  /** Partitions that have changed owners, by position. */
+  /** The partitions whose planned owner has changed, by position. */
   readonly tokens: Map<Position, Token>;
   readonly ownership: Ownership;
 }
@@ -39,24 +39,24 @@ interface Changed {
 const UNCHANGED: MembershipState = { members: [], tokens: [], registers: [] };
 
 export class Membership {
-  /** Who owns which range now. The object is replaced, never changed. */
+  /** The ring, which says who owns each range now. The object is replaced, never modified. */
   ring: Ring;
-  /** Names the view without the era. Empty until something has changed. */
+  /** A digest of the view without its era. It is empty while the view is the initial one. */
   digest = "";
-  /** The highest era that this node has heard of: see `reaping.ts`. */
+  /** The highest era that this node has adopted: see `repair/reaping.ts`. */
   era = 0;
   restored: Restored | undefined;
-  /** A digest of the members and their planned tokens, without how far the moves have come. */
+  /** A digest of the members' entries and the planned tokens. Moving a range does not change it. */
   planVersion = "";
-  /** Whether no two concurrent changes have left tokens to be reassigned: see `amendment`. */
+  /** False while concurrent membership changes have left tokens that `amendment` must reassign. */
   isSound = true;
-  /** The other active members, the initial ones first. */
+  /** The ids of all other nodes that are members or are leaving, with the initial members first. */
   peers: readonly NodeId[];
   private changed: Changed | null = null;
   private known: MembershipState = UNCHANGED;
-  /** Ranges that this node has promised to serve no more under their present epoch. */
+  /** The ranges that this node has fenced in their present epoch, durably or not. */
   private fenced: ReadonlySet<number> = new Set();
-  /** Ranges that this node has copied to become an owner, and does not know to be one of. */
+  /** The ranges that this node has copied as a receiver, but does not yet know that it owns. */
   private unsettled: ReadonlySet<number> = new Set();
 
   constructor(
@@ -73,34 +73,32 @@ export class Membership {
     for (const mark of remembered.marks) this.mark(mark);
   }
 
-  /**
-   * Names the whole view: equal on two nodes exactly when they know the same. Empty until something
-   * has changed.
-   */
+  /** A digest of the view with its era. Two nodes have the same version if their views agree. */
   get version(): string {
     return this.era === 0 ? this.digest : `${this.digest}.${this.era}`;
   }
 
-  /** See `timelines.ts`. */
+  /** The era that began the last restore of all disks, or 0: see `recovery/timelines.ts`. */
   get timeline(): number {
     return this.restored?.era ?? 0;
   }
 
-  /** Whether members, tokens and owners are those of the initial configuration. */
+  /** True if the members' entries, the tokens and the owners are all as initially configured. */
   get isInitial(): boolean {
     return this.digest === "";
   }
 
-  /** Whether any range may ever have been planned to move: members or tokens have changed. */
+  /** True if members or tokens have changed, so that a range may have been planned to move. */
   get hadOtherPlans(): boolean {
     const { members, tokens } = this.known;
-    // An entry keeps `asInitial` when its member leaves or is removed.
+    // The status is checked too, because an entry keeps `asInitial` after a leave or a removal.
     return tokens.length > 0 ||
       members.some((each) => !each.asInitial || each.memberStatus !== "member");
   }
 
   // Members ---------------------------------------------------------------------------------------
 
+  /** Returns the node's entry. An `asInitial` entry gets its address from the configuration. */
   entry(id: NodeId): MemberEntry | undefined {
     const told = this.told(id);
     if (told?.asInitial !== true) return told;
@@ -108,10 +106,7 @@ export class Membership {
     return { ...told, member: { ...told.member, url } };
   }
 
-  /**
-   * The entry as nodes exchange it. Its address may differ from the one in this start's
-   * configuration.
-   */
+  /** Returns the node's entry as peers exchange it. Its address may be that of an earlier start. */
   private told(id: NodeId): MemberEntry | undefined {
     const changed = this.changed?.entries.get(id);
     if (changed !== undefined) return changed;
@@ -123,7 +118,7 @@ export class Membership {
     return initialIndexOf(this.initialConfig).members.get(id);
   }
 
-  /** Whether nothing but the member's data directory differs from the initial configuration. */
+  /** True if the node still has its initial entry, or has an entry that is marked `asInitial`. */
   isAsInitial(id: NodeId): boolean {
     const changed = this.changed?.entries.get(id);
     return changed === undefined
@@ -142,13 +137,13 @@ export class Membership {
     return this.told(id)?.memberStatus ?? null;
   }
 
-  /** Whether the node is a member or still leaving: it may hold data that counts. */
+  /** True if the node is a member or is still leaving, and so may hold data that counts. */
   isActive(id: NodeId): boolean {
     const memberStatus = this.memberStatus(id);
     return memberStatus === "member" || memberStatus === "leaving";
   }
 
-  /** Whether the node was removed: it is dead, and its data is lost. */
+  /** True if the node was removed. Its data counts as lost, even if the node is still running. */
   isGone(id: NodeId): boolean {
     return this.changed?.entries.get(id)?.memberStatus === "removed";
   }
@@ -164,17 +159,20 @@ export class Membership {
     return { state: this.state(), marks: this.changed?.ownership.marks() ?? [] };
   }
 
-  /** The tokens with their planned owners, sorted by position. */
+  /** Returns the tokens with their planned owners, sorted by position. */
   plannedTokens(): readonly Token[] {
     return this.ring.state.tokens;
   }
 
-  /** Tokens that two concurrent changes have left with nodes that should hold none. */
+  /** Returns the tokens that concurrent changes have left with a leaving or former member. */
   orphans(): Token[] {
     return this.plannedTokens().filter(({ owner }) => this.memberStatus(owner) !== "member");
   }
 
-  /** A staying member that has no token and should have one; undefined when there is none. */
+  /**
+   * The first member that is not leaving and has no token. Undefined if there is no such member, or
+   * if `equal-partitions` has fewer partitions than members.
+   */
   get emptyHanded(): RingMember | undefined {
     const { partitioning, partitions, members, tokens } = this.ring.state;
     if (partitioning === "equal-partitions" && partitions < members.length) return undefined;
@@ -182,13 +180,13 @@ export class Membership {
     return members.find(({ id }) => !holders.has(id));
   }
 
-  /** Whether exactly the staying members hold tokens, as far as that is possible. */
+  /** True if no token needs reassigning, or if no member stays that could take a token. */
   private judge(): boolean {
     if (this.ring.state.members.length === 0) return true;
     return this.orphans().length === 0 && this.emptyHanded === undefined;
   }
 
-  /** Members that are not leaving, sorted by id. */
+  /** Returns the sorted ids of the members that are not leaving. */
   staying(): NodeId[] {
     return this.entries().filter(({ memberStatus }) => memberStatus === "member")
       .map(({ member }) => member.id).toSorted();
@@ -199,7 +197,7 @@ export class Membership {
       initialIndexOf(this.initialConfig).tokens.get(position);
   }
 
-  /** Whether this node has promised to serve the range no more under its present epoch. */
+  /** True if this node has fenced the range, and so does not serve it in the present epoch. */
   isFenced(range: number): boolean {
     return this.fenced.has(range);
   }
@@ -209,20 +207,22 @@ export class Membership {
   }
 
   /**
-   * Whether this node may own the range without knowing it: it has copied the range, and may have asked
-   * the register writer to make it an owner. Only a later epoch tells.
+   * True if this node may own the range without knowing it. The node has copied the range, and may
+   * have asked the register writer to make it an owner. Only a later epoch shows the outcome.
    */
   mayOwnUnheard(range: number): boolean {
     return this.unsettled.has(range);
   }
 
-  /** Whether this node has copied all of the interval from its owners, to become one. */
+  /**
+   * True if the whole interval has the mark `filled`, which a receiver sets after its last copy.
+   */
   isFilled(interval: Interval): boolean {
     return this.changed?.ownership.segmentsIn(interval)
       .every((segment) => segment.filled === true) ?? false;
   }
 
-  /** Merges what a peer or the disk knows; true when any of it was new. */
+  /** Merges membership state into this view, and returns true if anything was new. */
   merge({ members, tokens, registers, era = 0, restored }: MembershipState): boolean {
     const isNewTimeline = restored !== undefined && restored.era > this.timeline && era > 0;
     const isNewEra = era > this.era || isNewTimeline;
@@ -247,13 +247,14 @@ export class Membership {
     return isNews || isNewEra;
   }
 
-  /** `plan`: whether any of it is new for the ring, and not only an address or a directory. */
+  /** Merges the members' entries, and returns which kinds of news they brought. */
   private mergeMembers({ entries }: Changed, members: readonly MemberEntry[]): News {
     const news = { members: false, plan: false };
     for (const entry of members) {
       const known = this.told(entry.member.id);
       const newer = known === undefined || isNewer(entry, known) ? entry : known;
-      // It never goes down: of two changes at once, one would take back what the other has told.
+      // `epochsFrom` is merged as a maximum. Otherwise a concurrent change of the entry could win,
+      // and take back a bound on epochs that the node has already announced.
       const epochsFrom = Math.max(entry.epochsFrom ?? 1, known?.epochsFrom ?? 1);
       const next = epochsFrom === (newer.epochsFrom ?? 1) ? newer : { ...newer, epochsFrom };
       if (next === known) continue;
@@ -276,22 +277,22 @@ export class Membership {
   }
 
   /**
-   * Fences a range at once, and keeps that off the disk until {@link mark} is called for it. A fence
-   * that the disk has, or is getting, stays there: it may have been promised.
+   * Fences a range in memory. The fence is left out of saves until {@link mark} is called for it. A
+   * fence that is already being saved stays in the saves, because a receiver may rely on it.
    */
   fence(mark: LocalMark): void {
     this.setMarks((ownership) => ownership.fence(mark));
   }
 
   /**
-   * Sets a mark on one of this node's ranges, where the range still has the mark's epoch. It must
-   * be durable before any node relies on it.
+   * Marks the parts of a range that still have the mark's epoch as fenced or filled. The caller
+   * must make the mark durable before any node relies on it.
    */
   mark(mark: LocalMark): void {
     this.setMarks((ownership) => ownership.mark(mark));
   }
 
-  /** The marks of transfers are of an earlier state of the disk. */
+  /** Drops all `filled` marks when a refill begins: they describe an earlier state of the disk. */
   forgetFilled(): void {
     if (this.changed !== null) this.setMarks((ownership) => ownership.tidy(() => true));
   }
@@ -313,7 +314,7 @@ export class Membership {
     );
   }
 
-  /** Registers for the ranges of the initial ring, all at epoch 1. */
+  /** Creates an empty set of changes, with a register in epoch 1 for each initial range. */
   private begin(): Changed {
     const { ring } = this;
     const segments = Array.from(ring.ranges, (range) => ({
@@ -328,7 +329,7 @@ export class Membership {
     return { entries: new Map(), tokens: new Map(), ownership };
   }
 
-  /** The tokens, and the members that they are placed for. */
+  /** Returns the planned tokens, and the members that are not leaving. */
   private planOf({ tokens }: Changed): Pick<RingState, "tokens" | "members"> {
     const entries = this.entries();
     const members = entries.filter(({ memberStatus }) => memberStatus === "member")
@@ -336,6 +337,7 @@ export class Membership {
     return { tokens: plannedTokens(this.initialConfig, entries, tokens), members };
   }
 
+  /** Rebuilds the ring, the digests and the other derived fields after a merge has brought news. */
   private refresh(
     { entries, tokens, ownership }: Changed,
     plan: Pick<RingState, "tokens" | "members">,
@@ -367,6 +369,7 @@ export class Membership {
 
 interface News {
   members: boolean;
+  /** True if the news can change the planned owners, unlike a new address or data directory. */
   plan: boolean;
 }
 
@@ -374,34 +377,41 @@ export function ringMemberOf({ id, weight, zone }: Member): RingMember {
   return zone === undefined ? { id, weight } : { id, weight, zone };
 }
 
-/** What the ring depends on, as text. */
+/** Returns, as text, the fields of a member's entry that the planned owners depend on. */
 function placeOf({ member: { weight, zone }, memberStatus, tokens }: MemberEntry): string {
   return JSON.stringify([weight, zone, memberStatus, tokens]);
 }
 
-/** Without `epochsFrom`, which is merged by itself. */
+/** Returns a member's entry as text, without `epochsFrom`, which is merged separately. */
 function textOf({ epochsFrom: _, ...entry }: MemberEntry): string {
   return JSON.stringify(entry);
 }
 
 /**
- * Whether the entry wins over another one of the same node. `epochsFrom` is merged by itself.
+ * True if `entry` wins over `known`, another entry of the same node. The longer `removedData` wins,
+ * then the higher version, then the later status. The entries' text breaks a tie.
  *
- * A removal wins over all that was changed without knowing of it, however often: a node that is cut off
- * may register its directory meanwhile. Who lets the node join again does know, and keeps `removedData`.
+ * `removedData` is compared first so that a removal wins over changes made without knowing of it:
+ *
+ * 1. n1 removes n3. n3's entry gets version 2, and n3's directory is added to `removedData`.
+ * 2. n3 is cut off and registers a new disk, which raises its own entry to version 3.
+ * 3. The removal still wins. A later join of n3 keeps `removedData`, and wins by its version.
  */
 export function isNewer(entry: MemberEntry, known: MemberEntry): boolean {
   return (compareEntries(entry, known) || compareText(textOf(known), textOf(entry))) > 0;
 }
 
-/** The order of {@link isNewer} without its tie-break. Entries that tie have the same status. */
+/** Compares entries as {@link isNewer} does, without its tie-break. Tied entries share a status. */
 export function compareEntries(entry: MemberEntry, known: MemberEntry): number {
   return (entry.removedData?.length ?? 0) - (known.removedData?.length ?? 0) ||
     entry.version - known.version ||
     MEMBER_STATUSES.indexOf(entry.memberStatus) - MEMBER_STATUSES.indexOf(known.memberStatus);
 }
 
-/** The same for who should own a token. All nodes have the first epoch from the configuration. */
+/**
+ * True if `token` wins over `known`: by a higher epoch, or else by a lower id of its owner. A token
+ * of epoch 1 never wins, because every node has those tokens from its configuration.
+ */
 export function isNewerToken(token: Token, known: Token): boolean {
   const order = token.epoch - known.epoch || compareText(known.owner, token.owner);
   return token.epoch > 1 && order > 0;

@@ -1,6 +1,10 @@
 /**
- * Explicit membership changes (SOSP 2007, section 4.8.1): first a plan, which shows what
- * would move, then a commit, which is refused if the membership has changed in between.
+ * Carries out explicit membership changes (SOSP 2007, section 4.8.1). An operator first asks for a
+ * plan, which shows what would move, and then commits the plan. The commit is refused if the
+ * membership has changed in between.
+ *
+ * This class also runs the *tick*, a timer that drives the moving of ranges and the dropping of
+ * orphaned copies. The tick fires every `moveTickMs`, and stops when no such work is left.
  */
 import type { GossipDriver } from "../gossip/gossip_driver.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -15,7 +19,7 @@ import type { RangeReceiver } from "./range_receiver.ts";
 import type { RangeSender } from "./range_sender.ts";
 import type { RegisterWriter } from "./register_writer.ts";
 
-/** Plans that may wait for a commit; past it the oldest is forgotten. */
+/** The most plans that can wait for a commit. A further plan replaces the oldest. */
 const DRAFTS_MAX = 16;
 
 export class MembershipActs {
@@ -23,7 +27,11 @@ export class MembershipActs {
   private plans = 0;
   private isTicking = false;
   private tickDueAt = 0;
-  /** This node's entry before the last change of the ring. */
+  /**
+   * This node's membership entry as `stayUntilDone` last saw it. That method compares it with the
+   * present entry, to notice a status `left` that this node did not set. `leaveWhenDone` therefore
+   * updates the field when the node really leaves.
+   */
   private ownEntry: MemberEntry | undefined;
 
   constructor(
@@ -99,14 +107,15 @@ export class MembershipActs {
       node.out.refuse(request, refusal("ring-moved", message));
       return;
     }
-    // Whether the node is up may have changed since the plan was made: then this throws. The plan
-    // stays, because that belief may change again.
+    // Validate the membership change again, because a node that is to be removed may have come back
+    // up. If the validation throws, the plan is kept, so that the operator can retry the commit.
     this.draft(draft.plan.act, planId);
     this.drafts.delete(planId);
     const { change, plan } = draft;
     const to = this.concerned(draft);
     node.registry.learn(change, { kind: "respond", request, reply: { status: "committed", plan } });
-    // A newcomer that knew of a removal but not of earlier moves would take ranges for ownerless.
+    // A removal is spread with the whole view. A new member that heard of the removal but not of
+    // earlier moves could conclude that a range has no owner left, although the range has moved.
     const removes = plan.act.kind === "remove" || plan.act.kind === "replace";
     node.registry.afterwards({
       kind: "spread",
@@ -120,7 +129,7 @@ export class MembershipActs {
     return [...new Set([...change.members.map(({ member }) => member.id), ...node.peers])];
   }
 
-  /** How far the moves have come, as far as this node knows. */
+  /** Returns the progress of all moves of ranges, as far as this node knows it. */
   transfers(): TransfersState {
     const { node } = this;
     const { ring, membership } = node;
@@ -144,13 +153,16 @@ export class MembershipActs {
     };
   }
 
-  /** Whether this node may have keys of ranges that it is about to own, or has handed over. */
+  /** True if this node may hold keys of ranges that it is about to own, or has handed over. */
   get movesKeys(): boolean {
     const { ring, self } = this.node;
     return this.keepsMovedRanges || ring.steps.some(({ receiver }) => receiver === self);
   }
 
-  /** While no range has ever moved, orphaned copies are a stand-in's, and no transfer waits for them. */
+  /**
+   * True if this node may still hold copies of ranges that it has handed over. Under the initial
+   * membership no range has moved, so any orphaned copy is a stand-in's and does not count.
+   */
   private get keepsMovedRanges(): boolean {
     return !this.node.membership.isInitial && !this.orphanedReplicas.isClean;
   }
@@ -162,14 +174,16 @@ export class MembershipActs {
     if (!this.node.membership.isInitial || !this.orphanedReplicas.isClean) this.wake();
   }
 
-  /** Starts the ticks unless they run. */
+  /** Starts the tick that drives moves and cleanup, unless it is already running. */
   wake(): void {
     if (this.isTicking) return;
     this.isTicking = true;
     this.schedule();
   }
 
-  /** Has every record of this disk offered to its owners. True once they all have confirmed. */
+  /**
+   * Starts offering every record on this disk to its owners. Returns true once all have confirmed.
+   */
   offerRecords(): boolean {
     this.wake();
     return this.orphanedReplicas.offerAll();
@@ -181,16 +195,23 @@ export class MembershipActs {
   }
 
   /**
-   * Only a node itself can tell that it has left. But the entry of an earlier node with its id can win
-   * over its own, if the member that admitted it had not heard of that one, or if it has served on an
-   * empty disk before any peer told it. It may hold the only copies of keys, so it goes on as a leaving
-   * one until it has handed them over.
+   * Changes this node's status from `left` back to `leaving` if the node may still hold data. Only
+   * a node itself can know that it has handed everything over. But the entry of an earlier node
+   * with the same id can win over its own entry:
+   *
+   * 1. n3 leaves, and its entry becomes `left`.
+   * 2. A new n3 becomes active. Either a member that has not heard of the first n3 admits it, or it
+   *    starts on an empty disk and takes itself for the initial member.
+   * 3. The new n3 stores writes, and then gossip brings the `left` entry with its higher version.
+   *
+   * The new n3 may hold the only copies of keys, so it must hand them over before it goes.
    */
   private stayUntilDone(): void {
     const { membership, recovery, registry, ring, self, boot, peers } = this.node;
     const earlier = this.ownEntry;
     const entry = this.ownEntry = membership.entry(self);
-    // During a restore, members ask no node that has left. They would not hear that it is leaving again.
+    // During a restore this node keeps the status `left`. The members do not poll a node that has
+    // left, so they would not hear that it is leaving again.
     if (entry?.memberStatus !== "left" || recovery.restoring !== null) return;
     const wasOwn = earlier?.memberStatus !== "left" && earlier?.member.dataId === boot.dataId;
     const hasServed = (earlier?.memberStatus === "member" || earlier?.memberStatus === "leaving") &&
@@ -234,8 +255,8 @@ export class MembershipActs {
   }
 
   /**
-   * Reassigns tokens that two concurrent changes have left wrong. Only the first staying member
-   * that is up does it.
+   * Reassigns tokens that concurrent membership changes have left with the wrong nodes. Of the
+   * members that are up and not leaving, only the one with the lowest id does so.
    */
   private amend(): void {
     const { node } = this;
@@ -246,8 +267,8 @@ export class MembershipActs {
   }
 
   /**
-   * Whether this node is leaving and may go. If all members were told to leave, one keeps its tokens
-   * and stays.
+   * True if this node is leaving and holds no token. If all members were told to leave, at least
+   * one of them keeps tokens, and so stays.
    */
   private get isLeaving(): boolean {
     const { membership, ring, self } = this.node;
@@ -255,7 +276,10 @@ export class MembershipActs {
       ring.state.tokens.every(({ owner }) => owner !== self);
   }
 
-  /** Whether nothing is left to move, to fence or to drop. */
+  /**
+   * True if this node was removed, or if it has nothing to wait for: no token to reassign, no range
+   * to move or join, no fence to lift, no orphaned copy to drop and no leave to finish.
+   */
   get isAtRest(): boolean {
     const { node } = this;
     if (node.removal.isRemoved) return true;
@@ -264,18 +288,19 @@ export class MembershipActs {
       this.orphanedReplicas.isClean && !node.membership.hasFences && !this.isLeaving;
   }
 
-  /** Records that this node keeps for others, or has accepted and is about to. */
+  /** The number of hints that this node holds, including those that it is still storing. */
   private get hints(): number {
     return this.node.hints.total + this.node.records.hintsBeingStored;
   }
 
   /**
-   * Marks this node as left once it owns no range, and its hints and orphaned copies are handed over.
-   * From then on it accepts no hints. A register writer may have made it an owner, and the answer may be
-   * under way or lost: then it has to hear of that first.
+   * Marks this leaving node as `left` once it owns no range, and has handed over its hints and
+   * orphaned copies. From then on the node accepts no hints. The node also waits while a register
+   * writer may have made it an owner without its knowledge (`Membership.mayOwnUnheard`).
    *
-   * It may be switched off as soon as its peers know, and may be the only one that knows who owns its
-   * ranges now. So nobody hears the one without the other.
+   * The node may be switched off as soon as its peers know that it has left, and it may be the only
+   * node with the latest registers of its former ranges. So it announces its status in rounds of
+   * gossip, which also carry every register that the peer lacks.
    */
   private leaveWhenDone(): void {
     const { node } = this;

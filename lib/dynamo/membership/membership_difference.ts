@@ -1,29 +1,32 @@
 /**
- * What differs between two nodes' views of the membership, found by *parts*: each entry belongs to one
- * of 256 parts by its id or position, and a part has a digest. Two nodes compare digests and exchange
- * the entries of the parts that differ. In a cluster of 1,000 nodes one change costs a few kilobytes
- * where the whole view has hundreds.
+ * Finds the differences between two nodes' views of the membership. Each entry belongs to one of
+ * 256 *parts*, chosen by its id or position, and each part has a digest. Two nodes compare their
+ * digests, and exchange only the entries of the parts that differ. In a cluster of 1,000 nodes, one
+ * change then costs a few kilobytes, while the whole view has hundreds of kilobytes.
  */
 import { digest64 } from "../util/digest.ts";
 import { fingerprintOfAll } from "../util/fingerprint.ts";
 import type { MembershipState } from "./membership_state.ts";
 
-/** For each part with entries, in order: two hex digits of its number and 16 of its digest. */
+/**
+ * The digests of a view's non-empty parts, in the order of the parts. Each part takes 18 hex
+ * digits: two for its number and 16 for its digest.
+ */
 export type PartDigests = string;
 
-/** All that one node knows in the parts in which another one's view differs. */
+/** The parts in which two views of the membership differ, and one node's entries in those parts. */
 export interface MembershipDifference {
   readonly parts: readonly number[];
   readonly state: MembershipState;
 }
 
 const PARTS = 256;
-/** The era is in this part, as if it were an entry. */
+/** The part of a view whose digest also covers the era, as if the era were an entry. */
 const ERA_PART = 0;
 const DIGEST_LENGTH = 18;
 export const PART_DIGESTS_LENGTH_MAX = PARTS * DIGEST_LENGTH;
 
-/** States never change, and are compared many times. */
+/** Caches the digests of each membership state, which is immutable and is compared many times. */
 const known = new WeakMap<MembershipState, PartDigests>();
 
 export function partDigestsOf(state: MembershipState): PartDigests {
@@ -42,7 +45,7 @@ export function partDigestsOf(state: MembershipState): PartDigests {
   return digests;
 }
 
-/** The parts whose digests differ. */
+/** Returns the numbers of the parts whose digests differ, or that only one of the views has. */
 export function differingParts(one: PartDigests, other: PartDigests): number[] {
   const theirs = digestsByPart(other);
   const differing: number[] = [];
@@ -58,7 +61,7 @@ function digestsByPart(digests: PartDigests): Map<number, string> {
   return new Map(pairs.map(([, part = "", digest = ""]) => [parseInt(part, 16), digest]));
 }
 
-/** The entries in these parts, without those that the other side has sent itself. */
+/** Returns the entries of `state` in the given parts, except those that the peer has `sent`. */
 export function entriesIn(
   state: MembershipState,
   parts: readonly number[],
@@ -89,7 +92,7 @@ export function isEmptyState(state: MembershipState): boolean {
   return Object.values(state).flat().length === 0;
 }
 
-/** The part that a member's entry belongs to. */
+/** Returns the number of the part of a view that holds this member's entry. */
 export function partOfId(id: string): number {
   return digest64(id).low % PARTS;
 }

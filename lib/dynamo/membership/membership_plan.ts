@@ -1,6 +1,6 @@
 /**
- * What a membership change would do, before it is committed: which tokens change owners,
- * which ranges change owners, and how even the shares are before and after (SOSP 2007, section 4.9).
+ * Works out what a membership change would do before it is committed: which tokens and ranges
+ * change owners, and how even the nodes' shares are before and after (SOSP 2007, section 4.9).
  */
 import { joinRing } from "../ring/initial_ring.ts";
 import { givePartitions } from "../ring/rebalance.ts";
@@ -22,20 +22,23 @@ import { epochsForNewLife } from "./epochs.ts";
 import { type Membership, ringMemberOf } from "./membership.ts";
 import type { MemberEntry, MembershipState } from "./membership_state.ts";
 
-/** A plan and what committing to it changes. */
+/** A plan for a membership change, and the entries that a commit of the plan merges. */
 export interface Draft {
   readonly plan: MembershipPlan;
   readonly change: MembershipState;
-  /** The membership that it was made for. */
+  /** The `planVersion` that the plan was made for. A commit is refused if that has changed. */
   readonly basis: string;
 }
 
-/** Nodes that have left or were removed, and are remembered. Each takes about 150 bytes. */
+/**
+ * With at least this many former members, a node with a new id cannot join. The entry of each
+ * former member is kept for ever, and takes about 150 bytes.
+ */
 export const FORMER_MEMBERS_MAX = 1_000;
-/** Data directories with which nodes of one id were removed. */
+/** A node cannot join again once its entry lists at least this many removed data directories. */
 export const REMOVALS_MAX = 16;
 
-/** Thrown for a change that is not possible; the message is for the person who asked for it. */
+/** Thrown for an impossible membership change. The message is for the operator who asked for it. */
 export class ActError extends Error {
   override name = "ActError";
 }
@@ -44,18 +47,19 @@ interface Around {
   readonly membership: Membership;
   readonly n: number;
   readonly tokensPerNode: number;
-  /** Acknowledgements and replies that the cluster's requests need. */
+  /** The larger of R and W. At least this many members must remain after a leave or a removal. */
   readonly quorum: number;
   readonly isUp: (node: NodeId) => boolean;
-  /** Whether the node's disk is known to lack something that it should hold. */
+  /** True if the node is known to be refilling its disk. */
   readonly isRecovering: (node: NodeId) => boolean;
-  /** The data directory that the node was last heard of with. */
+  /** Returns the id of the data directory that gossip last reported for the node. */
   readonly dataIdOf: (node: NodeId) => string | undefined;
 }
 
 /**
- * Works out what the change would do. All members that know the same ring make the same plan, so a dry
- * run shows what a later commit does. Throws {@link ActError} saying why it is not possible.
+ * Works out what a membership change would do. All members that know the same ring plan the same
+ * moves, so a dry run shows what a later commit does. Throws {@link ActError} with the reason if
+ * the change is not possible.
  */
 export function draftOf(act: MembershipAct, planId: string, around: Around): Draft {
   const { membership, n } = around;
@@ -88,7 +92,8 @@ function requireSense(act: MembershipAct, around: Around): void {
   if (act.kind === "join") requireNewcomer(act, membership);
   else {
     const memberStatus = membership.memberStatus(act.node);
-    // A node that is said to have left may still own ranges: see `MembershipActs.onRing`.
+    // A node with the status `left` may still own ranges, and can then be removed or replaced: see
+    // `MembershipActs.stayUntilDone`.
     const holdsData = memberStatus === "leaving" ||
       (memberStatus === "left" && membership.ring.rangesOf(act.node).length > 0);
     if (memberStatus !== "member" && !(holdsData && act.kind !== "leave")) {
@@ -143,8 +148,8 @@ function requireNewcomer({ member, dataId, condition }: Newcomer, membership: Me
       `Cannot let '${member.id}' join from ${member.url} as '${holder.member.id}' has that address`,
     );
   }
-  // The membership need not know every directory that the node had: that it belonged to a member is
-  // enough.
+  // `removedData` may lack some of a removed node's directories. So a removed node is also refused
+  // with any directory that has a `condition`, which shows that it once belonged to a member.
   const isOld = known?.memberStatus === "removed" && condition !== undefined;
   if (isOld || (dataId !== undefined && known?.removedData?.includes(dataId) === true)) {
     throw new ActError(
@@ -155,8 +160,9 @@ function requireNewcomer({ member, dataId, condition }: Newcomer, membership: Me
 }
 
 /**
- * Nodes that have gone are remembered for ever, or one that was away for long could bring them back.
- * So their number has a limit, and ids that are free again are used again.
+ * Throws if a join would exceed what the membership may remember. The entries of former members are
+ * kept for ever, or a node that was away for long could spread their old entries again. So a
+ * cluster with too many former members admits only nodes that reuse a former member's id.
  */
 function requireMemory(id: NodeId, known: MemberEntry | undefined, membership: Membership): void {
   const removed = known?.removedData ?? [];
@@ -177,8 +183,8 @@ function requireMemory(id: NodeId, known: MemberEntry | undefined, membership: M
 }
 
 /**
- * The node's ranges that have no other owner with their data. One that is recovering may itself be
- * waiting for this node.
+ * Returns the node's ranges in which every other owner was removed or is recovering. A recovering
+ * owner does not count as a survivor, because it may be waiting to copy the range from this node.
  */
 function lastOwnedBy(node: NodeId, { membership, isRecovering }: Around): number[] {
   const { ring } = membership;
@@ -218,7 +224,8 @@ function entriesOf(
   const entries: MemberEntry[] = [];
   if (act.kind !== "join") {
     const known = membership.entry(act.node) as MemberEntry;
-    // The directory that the membership knows, and a later one that gossip told of.
+    // A removal bans the directory in the node's entry, and also the one that gossip last reported,
+    // because the node may not have registered a new directory yet.
     const removedData = withItem(
       withItem(known.removedData, known.member.dataId),
       dataIdOf(act.node),
@@ -245,7 +252,7 @@ function entriesOf(
   return entries;
 }
 
-/** The tokens that the node's entry names: its own ones, unless tokens are partitions. */
+/** Returns the `tokens` field for a node's entry. Under `equal-partitions`, entries have none. */
 function drawnBy(
   id: NodeId,
   tokens: readonly Token[],
@@ -286,27 +293,31 @@ function tokensAfter(act: MembershipAct, { membership, tokensPerNode }: Around):
   }
 }
 
-/** The tokens after a node that has none has taken its share. */
+/** Returns all tokens of the ring after a member without tokens has taken its share. */
 function tokensWith(member: RingMember, { ring }: Membership, count: number): readonly Token[] {
   const members = ring.state.members.filter(({ id }) => id !== member.id);
   return joinRing({ ...ring.state, members }, member, count, diceOf(ring, member.id), ring.n)
     .tokens;
 }
 
-/** The partitions after those of all other nodes have gone to the staying ones. */
+/** Returns all partitions, after giving those of every other node to the `staying` members. */
 function tokensFor(staying: readonly RingMember[], { ring }: Membership): Token[] {
   return givePartitions(ring.state, staying, ring.n, diceOf(ring, ""));
 }
 
-/** Differs between newcomers, so that two that join at the same time choose other tokens. */
+/**
+ * Returns the random generator for a plan. Its seed is the ring's tokens and the newcomer's id, so
+ * all members draw the same tokens for one newcomer, while concurrent newcomers draw differently.
+ */
 export function diceOf(ring: Ring, newcomer: NodeId): Random {
   return randomFrom(`${fingerprintOfAll(ring.state.tokens)} ${newcomer}`);
 }
 
 /**
- * What has to change after two changes that were planned without each other: the partitions of a
- * node that should have none go to others, or a member without tokens gets some. One repair at a
- * time. Call it only while the membership is not sound.
+ * Returns a change that repairs the tokens after concurrent membership changes. For example, one
+ * plan may give a partition to n3 while another plan lets n3 leave. The change gives such
+ * partitions to members that stay. If there are no such partitions, it gives tokens to one member
+ * that has none. Call this only while `Membership.isSound` is false.
  */
 export function amendment(membership: Membership, tokensPerNode: number): MembershipState {
   if (membership.orphans().length === 0) return placeEmptyHanded(membership, tokensPerNode);
@@ -338,7 +349,8 @@ function changedPartitions(tokens: readonly Token[], membership: Membership): To
 // Comparison --------------------------------------------------------------------------------------
 
 function movesBetween(before: Ring, after: Ring): RangeMove[] {
-  // Under random tokens a new token cuts a range, and each part has its own moves.
+  // Under `random-tokens`, a new token cuts a range in two, and each part has its own moves. So the
+  // rings are compared between the boundaries of both.
   const cuts = [before, after].flatMap((ring) =>
     Array.from(ring.ranges, (range) => ring.range(range).start)
   );

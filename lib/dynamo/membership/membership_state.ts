@@ -1,4 +1,4 @@
-/** The membership as plain data: spread by gossip, kept on disks. `membership.ts` works on it. */
+/** Defines the membership as plain data, which gossip spreads and disks store. */
 import type { Position } from "../ring/position.ts";
 import type { LocalMark, RangeRegister, Token } from "../ring/ring_state.ts";
 import type { DoubtRecord, MissingDisk } from "../types/doubt.ts";
@@ -8,51 +8,61 @@ import type { Life, PeerLife } from "../types/life.ts";
 export interface MemberEntry {
   readonly member: Member;
   readonly memberStatus: MemberStatus;
-  /** Goes up with every change that concerns the node; 1 for initial members. */
+  /** The entry's version. It starts at 1, and a node that changes the entry raises it by one. */
   readonly version: number;
-  /** Data directories (ids) with which it was removed: it cannot join again with one of them. */
+  /**
+   * The ids of the data directories that the node had when it was removed. The node cannot join
+   * again with one of them. An entry with a longer list wins, whatever its version: see `isNewer`.
+   */
   readonly removedData?: readonly string[];
   /**
-   * An initial member of which nothing but the data directory has changed. Its address is the one
-   * in the configuration of the present start, not the one in this entry.
+   * Set when an initial member writes its data directory or `epochsFrom` into its otherwise
+   * unchanged entry, and kept if that member leaves or is removed. With this flag, the member's
+   * address is taken from the configuration of the present start, not from the entry.
    */
   readonly asInitial?: true;
   /**
-   * Where it has put its tokens; absent: where they are in the initial ring. They count while it is a
-   * member. So what is left of a node that has gone is its entry, and none of its tokens.
+   * The positions of the node's tokens. If the field is absent, the node has its tokens of the
+   * initial ring. The tokens count only while the node's status is `member`. The field is not used
+   * under `equal-partitions`.
    */
   readonly tokens?: readonly Position[];
   /**
-   * The first epoch that the node may begin, as a register writer, with its present data; absent: any.
-   * See `epochs.ts`.
+   * The lowest epoch that the node may begin as a register writer; absent if there is no such
+   * bound. The bound is set when the node joins again, or its disk was replaced or rolled back. It
+   * never goes down. See `epochs.ts`.
    */
   readonly epochsFrom?: number;
 }
 
-/** What differs from the initial configuration. Plain JSON: spread by gossip, kept on the disk. */
+/** The parts of the membership that differ from the initial configuration, as plain JSON. */
 export interface MembershipState {
   readonly members: readonly MemberEntry[];
-  /** Under `equal-partitions`, where tokens are the partitions and change owners. */
+  /** The partitions whose planned owner has changed. Only `equal-partitions` has such tokens. */
   readonly tokens: readonly Token[];
   readonly registers: readonly RangeRegister[];
   /**
-   * Goes up while tombstones are reaped, so that old copies of records can be told from new ones: see
-   * `reaping.ts`. Absent while it is 0.
+   * The cluster's era, absent while it is 0. The era goes up while tombstones are reaped, so that
+   * nodes can tell old copies of records from new ones: see `repair/reaping.ts`.
    */
   readonly era?: number;
-  /** It travels with the era. Absent if the cluster was never restored. */
+  /** The cluster's restores, which are sent with the era. Absent if it was never restored. */
   readonly restored?: Restored;
 }
 
-/** The restores of all disks that a cluster has gone through: see `restore.ts`. */
+/** The restores of all disks that a cluster has gone through: see `recovery/restore.ts`. */
 export interface Restored {
-  /** The era with which the last one began. */
+  /** The era with which the last restore began. This era also names the timeline. */
   readonly era: number;
   readonly names: readonly string[];
-  /** The snapshots that the last restore lacked, as their nodes came empty. Each is `node/dataId`. */
+  /**
+   * The snapshots that the last restore lacked because their nodes started on empty disks. Each is
+   * written as `node/dataId`.
+   */
   readonly absent: readonly string[];
-  /** When this node took the era, and the disks that it saw then. Older releases record neither. */
+  /** When the node that recorded the restore took its era. Older releases record no time. */
   readonly atMs?: number;
+  /** The disks that took part in the last restore. Older releases do not record them. */
   readonly disks?: readonly RestoredDisk[];
 }
 
@@ -63,39 +73,53 @@ export interface RestoredDisk {
   readonly isEmpty?: true;
 }
 
-/** What a node keeps on its disk. */
+/** What a node stores of the membership and of its own recovery, in a single write. */
 export interface MembershipDocument {
   readonly state: MembershipState;
+  /** This node's marks on ranges that it has fenced, or has copied as a receiver. */
   readonly marks: readonly LocalMark[];
-  /** The last lives of the other members that this node has heard of; absent where there are none. */
+  /** The latest life that this node knows of each other member; absent if it knows none. */
   readonly peers?: readonly PeerLife[];
-  /** See `holdings.ts`. */
+  /** The starts of the ranges that were never complete on this disk: see `recovery/holdings.ts`. */
   readonly neverComplete?: readonly Position[];
+  /**
+   * The disks of owners that have left or were removed without a successor. They are listed until
+   * this node has copied the affected ranges again from the remaining owners.
+   */
   readonly unreplaced?: readonly MissingDisk[];
-  /** See `trust.ts`. */
+  /** Set while the disk is new and has yet to learn the cluster's era: see `recovery/trust.ts`. */
   readonly blank?: true;
+  /** During a refill, the last known life of the disk that this disk replaces. */
   readonly replaced?: Life;
+  /** The boot numbers of this node's lives whose data this disk was found to lack. */
   readonly olderThan?: readonly number[];
-  /** See `doubts.ts`. */
+  /** The cluster's record of ranges in doubt and their missing disks: see `recovery/doubts.ts`. */
   readonly doubts?: DoubtRecord;
+  /**
+   * When a missing disk last came back. Eras stand still for `tombstoneGraceMs` after that time.
+   */
   readonly returnedAt?: Micros;
-  /** The name of the restore whose era this disk has, while others may still lack it. */
+  /** The name of a restore whose era this disk has stored, while other disks may lack that era. */
   readonly unfinishedRestore?: string;
 }
 
 type Past = { readonly restored?: Restored | undefined } | undefined;
 
-/** See `timelines.ts`. */
+/** Returns the era that began the last restore, or 0 if none did: see `recovery/timelines.ts`. */
 export function timelineOf(known: Past): number {
   return known?.restored?.era ?? 0;
 }
 
-/** Whether a restore with this name has given the disk an era. */
+/** True if the state includes a restore with this name, and so has taken that restore's era. */
 export function hasName(known: Past, name: string): boolean {
   return known?.restored?.names.includes(name) === true;
 }
 
-/** The name of the restore that a node waits for if it is given that one; null if it does not wait. */
+/**
+ * Returns the name of the restore that a starting node must wait for, or null. `given` is the value
+ * of `--restored`. A name that is new to the disk begins a restore. Otherwise the node resumes the
+ * restore that its disk has left unfinished, if there is one.
+ */
 export function awaitedRestore(
   given: string | undefined,
   stored: MembershipDocument | null | undefined,

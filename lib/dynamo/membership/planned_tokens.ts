@@ -1,8 +1,9 @@
 /**
- * Who should hold which token, as it follows from the members' entries (SOSP 2007, section 6.2).
+ * Derives from the members' entries which node should hold each token (SOSP 2007, section 6.2).
  *
- * Under `equal-partitions` a token is a partition, and its owner changes. Otherwise a token is drawn
- * by a node, belongs to its entry, and ends with its membership.
+ * Under `equal-partitions`, the tokens are fixed partitions that change owners. Under the other
+ * partitionings, each node's entry lists its own tokens, which vanish when the node begins to leave
+ * or is removed.
  */
 import type { Position } from "../ring/position.ts";
 import type { Token } from "../ring/ring_state.ts";
@@ -12,7 +13,7 @@ import { compareText } from "../util/compare.ts";
 import { initialIndexOf } from "./initial_index.ts";
 import type { MemberEntry } from "./membership_state.ts";
 
-/** The tokens, sorted by position. `moved`: the partitions that have changed owners, by position. */
+/** Returns the planned tokens, sorted by position. `moved` has the partitions with new owners. */
 export function plannedTokens(
   initialConfig: InitialClusterConfig,
   entries: readonly MemberEntry[],
@@ -30,7 +31,8 @@ export function plannedTokens(
   for (const entry of staying) {
     const { id } = entry.member;
     for (const position of own(entry)) {
-      // Two nodes may have been planned in place of the same one.
+      // Concurrent plans may have replaced one node with two newcomers, which then claim the same
+      // tokens. The lower id wins.
       const other = owners.get(position);
       if (other === undefined || id < other) owners.set(position, id);
     }
@@ -46,8 +48,8 @@ export function plannedTokens(
 }
 
 /**
- * Nobody stays, so nobody will reassign the partitions of nodes that have left or were removed: one of
- * the leaving nodes gets them. The others keep theirs.
+ * Returns the partitions of a cluster in which no member stays. No node would reassign the
+ * partitions of former members then, so {@link lastOne} gets them. Leaving nodes keep their own.
  */
 function withoutFormer(tokens: readonly Token[], entries: readonly MemberEntry[]): Token[] {
   const active = new Set(entries.filter(isActive).map(({ member }) => member.id));
@@ -55,7 +57,10 @@ function withoutFormer(tokens: readonly Token[], entries: readonly MemberEntry[]
   return tokens.map((token) => active.has(token.owner) ? token : { ...token, owner: id });
 }
 
-/** All members left at the same time, each assuming that the others stay: one of them has to. */
+/**
+ * Returns the node that must hold tokens when concurrent changes have told every member to go. That
+ * is the active node with the lowest id or, if no node is active, the lowest id of all.
+ */
 function lastOne(entries: readonly MemberEntry[]): MemberEntry {
   const sorted = entries.toSorted((a, b) => compareText(a.member.id, b.member.id));
   const [first] = sorted;

@@ -1,9 +1,10 @@
 /**
- * What this node does with news of the membership: merge it, notify the parts that depend on it,
- * make it durable, pass it on.
+ * Handles news of the membership: merges the news, notifies the listeners, saves the new view, and
+ * passes the news on to peers.
  *
- * One save is under way at a time, always of the newest view. What must not happen before a change
- * is durable waits here ({@link Afterwards}), as data, because the state can be cloned.
+ * At most one save is under way at a time, and each save writes the newest view. An action that
+ * must not happen before a change is durable waits here as an {@link Afterwards}. Such actions are
+ * data, not callbacks, so that a replica's state can be cloned.
  */
 import type { Outbox } from "../outbox.ts";
 import type { PeerLives } from "../recovery/lives.ts";
@@ -18,26 +19,27 @@ import type { Membership } from "./membership.ts";
 import type { MembershipDifference } from "./membership_difference.ts";
 import type { MembershipDocument, MembershipState } from "./membership_state.ts";
 
-/** A part that must hear when the ring changes. */
+/** A part of the replica that must be notified when the ring changes. */
 interface RingListener {
   onRing(before: Ring, after: Ring): void;
 }
 
-/** What is to happen once a change is durable. */
+/** An action that waits until a change of the membership is durable. */
 export type Afterwards =
   | { readonly kind: "respond"; readonly request: number; readonly reply: PeerReply | AdminReply }
   | { readonly kind: "spread"; readonly state: MembershipState; readonly to: readonly NodeId[] }
-  /** Peers are to hear of it together with all else that they do not know. */
+  /** Begins a round of gossip with each peer, which brings the peer every entry that it lacks. */
   | { readonly kind: "gossip"; readonly to: readonly NodeId[] }
-  /** A transfer's range is complete, and marked as filled. */
+  /** Continues a transfer whose `filled` mark has become durable. */
   | { readonly kind: "filled"; readonly transfer: number }
+  /** Reports a fence that has become durable. */
   | { readonly kind: "fenced"; readonly mark: LocalMark }
-  /** The disk's condition may be saved. */
+  /** Lets the node save its disk's new condition, which must not be saved before the membership. */
   | { readonly kind: "disk-state" }
-  /** The peer had another view: it is sent what it does not know. */
+  /** Sends a peer with a different view the entries that it lacks. */
   | { readonly kind: "reconcile"; readonly peer: NodeId; readonly theirs: MembershipDifference };
 
-/** What it needs of the node that it is a part of. */
+/** The parts of a node that the registry uses. */
 interface RegistryOwner {
   readonly self: NodeId;
   readonly config: { readonly timeoutMs: number };
@@ -47,34 +49,36 @@ interface RegistryOwner {
   readonly out: Outbox;
 }
 
-/** The membership as it is on the disk: nothing newer may leave the node. */
+/** The view that one save writes. A node tells its peers only entries that it has saved. */
 interface DurableView {
   readonly state: MembershipState;
   readonly version: string;
-  /** The version without the era. */
+  /** The digest of the view without its era. */
   readonly digest: string;
   readonly ring: Ring;
   readonly revision: number;
 }
 
-/** What waits until the disk knows a revision of the membership. */
+/** An action, and the revision of the membership that must be durable before the action runs. */
 interface Waiting {
   readonly next: Afterwards;
   readonly revision: number;
 }
 
 export class Registry {
-  /** Says what may be learned of news: see `disk_age.ts`. */
+  /** Filters news before it is merged, to protect the disk's era: see `recovery/disk_age.ts`. */
   screen: { learnable(news: MembershipState): MembershipState } | null = null;
   private readonly listeners: RingListener[] = [];
   private isSaving = false;
-  /** Saved with the save under way. */
+  /** The actions that wait for the save under way. */
   private current: Waiting[] = [];
+  /** The actions that wait for the next save, which has not begun yet. */
   private next: Waiting[] = [];
-  /** Goes up with every change of what this node knows. */
+  /** The number of marks and of merges with news. It only serves the assertion in `onSaved`. */
   private revision = 0;
+  /** True if another save is due: one was requested during the save under way, or a save failed. */
   private isDirty = false;
-  /** What the save under way makes durable. */
+  /** The view that the save under way is writing. */
   private savingView: DurableView;
   durable: DurableView;
 
@@ -87,7 +91,7 @@ export class Registry {
     return { state, version, digest, ring, revision: this.revision };
   }
 
-  /** Whether the disk has everything that this node knows. */
+  /** True if no save of the membership is under way or due, so the disk has this node's view. */
   get isDurable(): boolean {
     return !this.isDirty && !this.isSaving;
   }
@@ -96,12 +100,15 @@ export class Registry {
     this.listeners.push(listener);
   }
 
-  /** A save failed and waits for its next try. */
+  /** True if the last save of the membership has failed and has not been retried yet. */
   get isBehind(): boolean {
     return this.isDirty && !this.isSaving;
   }
 
-  /** Merges news and saves it; true when any was new. `afterwards` happens once it is durable. */
+  /**
+   * Merges news of the membership, and returns true if anything was new. The view is saved if it
+   * has changed or if actions are given. The actions in `afterwards` run once that save is durable.
+   */
   learn(news: MembershipState, ...afterwards: readonly Afterwards[]): boolean {
     const { membership } = this;
     const state = this.screen?.learnable(news) ?? news;
@@ -123,7 +130,9 @@ export class Registry {
     return isNews;
   }
 
-  /** Marks one of this node's ranges. `afterwards` happens once the mark is durable. */
+  /**
+   * Marks a range as fenced or filled. The actions in `afterwards` run once the mark is durable.
+   */
   mark(mark: LocalMark, ...afterwards: readonly Afterwards[]): void {
     this.membership.mark(mark);
     this.revision++;
@@ -136,7 +145,9 @@ export class Registry {
     this.next.push(...afterwards.map((next) => ({ next, revision })));
   }
 
-  /** Saves the newest view, now or when the save under way has ended. */
+  /**
+   * Saves the newest view of the membership, at once or as soon as the save under way has ended.
+   */
   save(): void {
     this.isDirty = true;
     if (this.isSaving) return;
@@ -151,13 +162,14 @@ export class Registry {
   }
 
   /**
-   * Adds what is to happen once everything that is known now is durable. Call it only while some of
-   * it is not.
+   * Queues an action to run once the present view is durable. Call this only while `isDurable` is
+   * false: without a save under way or due, the action would never run.
    */
   afterwards(next: Afterwards): void {
     const waiting = this.isDirty ? this.next : this.current;
     const { revision } = this;
-    // The last view of each peer is enough: while the disk fails, the list must not grow.
+    // A peer's latest `reconcile` replaces its earlier one. Otherwise gossip would make the list of
+    // waiting actions grow for as long as the disk fails.
     const at = next.kind !== "reconcile"
       ? -1
       : waiting.findIndex(({ next: each }) => each.kind === "reconcile" && each.peer === next.peer);
@@ -165,7 +177,7 @@ export class Registry {
     else waiting.push({ next, revision });
   }
 
-  /** Returns the actions that have waited for the save. */
+  /** Notes that a save has succeeded, and returns the actions that have waited for it. */
   onSaved(): readonly Afterwards[] {
     this.isSaving = false;
     this.durable = this.savingView;
@@ -180,14 +192,20 @@ export class Registry {
     return done.map(({ next }) => next);
   }
 
-  /** The save has failed, and `save` tries again. */
+  /**
+   * Notes that a save has failed. Peers that wait for an answer are refused, and all other actions
+   * wait for the next save. `MembershipActs.onTick` retries the save.
+   */
   onSaveFailed(): void {
     this.isSaving = false;
     this.next = [...this.current, ...this.next].filter(({ next }) => !this.refuse(next));
     this.isDirty = true;
   }
 
-  /** Refuses a peer's request, true if it is one: peers ask again, and the list must not grow. */
+  /**
+   * Refuses the request and returns true if the action is an answer to a peer. Peers ask again, so
+   * keeping their requests would make the list of waiting actions grow while the disk fails.
+   */
   private refuse(next: Afterwards): boolean {
     const { out, self } = this.node;
     if (next.kind !== "respond" || out.askerOf(next.request) === null) return false;
@@ -197,8 +215,9 @@ export class Registry {
   }
 
   /**
-   * Sends the news to these nodes, at most the first `toldMax`, without waiting for
-   * answers. The era goes with them: a new member must not take old copies for new ones.
+   * Sends news of the membership to the first `toldMax` of the given nodes, without waiting for
+   * answers. The durable era is sent too, so that a new member can recognise outdated copies of
+   * records. A node that waits for a restore, or whose disk was abandoned, sends nothing.
    */
   spread(news: MembershipState, to: readonly NodeId[]): void {
     const { node, durable: { state: { era } } } = this;

@@ -1,18 +1,17 @@
 /**
- * What a removal means for requests.
+ * Keeps removed nodes out of requests.
  *
- * A removed node takes part in nothing any more: it may hold what was deleted and forgotten since. It
- * can be alive and cut off, so others must keep it out as well. Its successor copies each range from
- * the other owners, and those give out what they have, or are storing, only once they know of the
- * removal. From then on they count no answer of the removed node and acknowledge nothing to it. So
- * whatever is acknowledged later is on enough owners that the successor copies from, or that read with
- * it.
+ * A removed node may still be running, and may hold values whose tombstones have since been reaped.
+ * So a node that knows of its own removal refuses requests. A removed node that is cut off does not
+ * know, so the members also refuse its calls and acknowledge nothing to it. That keeps the node
+ * from completing a write which its successor would miss: see "Moving a range" in docs/design.md.
  *
- * A node can also run on a directory with which it was removed, while its peers know it as a member
- * with another one: an old copy was put in place. It keeps itself out until it gets an empty one.
+ * A node also keeps itself out in three other cases:
  *
- * A node whose disk may be older than the last reaping keeps itself out in the same way (`disk_age.ts`),
- * and so does one that waits for a restore (`restore.ts`).
+ * - The node has joined again after a removal, but was started on a directory with which it was
+ *   removed. It stays out until it is started on an empty directory.
+ * - The node's disk may be older than the last reaping (`recovery/disk_age.ts`).
+ * - The node waits for a restore, or a restore has abandoned its disk (`recovery/restore.ts`).
  */
 import type { Outbox } from "../outbox.ts";
 import type { ClientReply } from "../types/client_messages.ts";
@@ -20,7 +19,7 @@ import { type DynamoError, refusal } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { Membership } from "./membership.ts";
 
-/** What it needs of the node that it is a part of. */
+/** The parts of a node that `Removal` uses. */
 interface RemovalOwner {
   readonly self: NodeId;
   readonly boot: { readonly dataId: string };
@@ -30,7 +29,7 @@ interface RemovalOwner {
 }
 
 export class Removal {
-  /** Why this node takes part in nothing, for people; null while it does. */
+  /** The error message if this node or its data directory was removed; otherwise null. */
   private reason: string | null = null;
   private isReported = false;
 
@@ -42,12 +41,14 @@ export class Removal {
     return this.reason !== null;
   }
 
-  /** Whether this node takes part in nothing. */
+  /**
+   * True if this node refuses requests: it was removed, awaits a restore, or has a suspect disk.
+   */
   get isOut(): boolean {
     return this.reason !== null || this.node.recovery.suspicion !== null;
   }
 
-  /** Looks at what the membership says of this node and its directory. */
+  /** Sets `reason` from what the membership says of this node and its data directory. */
   private judge(): void {
     const { membership, self, boot: { dataId } } = this.node;
     const isOldDirectory = this.node.out.guard(
@@ -67,7 +68,7 @@ export class Removal {
     this.report();
   }
 
-  /** Tells people, once, of a member's directory that has to be replaced. */
+  /** Emits `old-directory` once if this node is a member but runs on a removed data directory. */
   report(): void {
     const { membership, self, out } = this.node;
     const isOld = this.isRemoved && membership.isActive(self);
@@ -75,12 +76,18 @@ export class Removal {
     this.isReported = isOld;
   }
 
+  /**
+   * Refuses a request with the reason why this node is out. Call this only while `isOut` is true.
+   */
   refuse(request: number): void {
     const error = this.whyRefused(null) as DynamoError;
     this.node.out.respond(request, { status: "error", error });
   }
 
-  /** Why a peer's call is refused: this node is out, or the peer was removed. Null if neither. */
+  /**
+   * Returns the refusal for a call if this node is out or the caller was removed, and otherwise
+   * null. With `from` null, only this node is checked.
+   */
   whyRefused(from: NodeId | null): DynamoError | null {
     const isGone = from !== null &&
       this.node.out.guard("call-of-removed", this.node.membership.isGone(from));
@@ -90,14 +97,20 @@ export class Removal {
     return suspicion === null ? null : refusal("recovering", suspicion);
   }
 
-  /** Tells a peer that its record is stored, unless that must not count. */
+  /**
+   * Tells a peer that its record is stored, or refuses if this node is out or the peer was removed.
+   * The check is repeated here because news of a removal can arrive during the store.
+   */
   acknowledge(request: number): void {
     const { out } = this.node;
     const error = this.whyRefused(out.askerOf(request));
     out.respond(request, error === null ? { status: "stored" } : { status: "error", error });
   }
 
-  /** The answer to a client: what a removed node has stored or read counts for nothing. */
+  /**
+   * Returns the reply to send to a client. If this node is out, a success becomes an error, because
+   * the node's copy does not count. The error is not definite: other owners may have the write.
+   */
   outcomeOf(reply: ClientReply): ClientReply {
     if (!this.isOut || reply.status === "error") return reply;
     return { status: "error", error: { ...this.whyRefused(null) as DynamoError, definite: false } };
