@@ -1,7 +1,7 @@
 /**
- * The initial ring, made once when a cluster is created and stored as data from then on, and how a
- * joining node takes its share (SOSP 2007, sections 4.2 and 6.2). See `ring.ts` for what tokens
- * mean.
+ * Makes a cluster's initial ring, and gives a joining node its tokens (SOSP 2007, sections 4.2 and
+ * 6.2). The initial ring is made once, when the cluster is founded, and is then stored as data.
+ * `ring.ts` explains what tokens mean.
  */
 import { clusterConfig, ConfigError } from "../types/config.ts";
 import type { NodeId } from "../types/ids.ts";
@@ -13,17 +13,17 @@ import type { Partitioning, RingMember, RingState, Token } from "./ring_state.ts
 
 interface InitialRingPlan {
   readonly partitioning: Partitioning;
-  /** Q; ignored under `random-tokens`. */
+  /** Q, the number of equal partitions; ignored under `random-tokens`. */
   readonly partitions: number;
-  /** Tokens of a node of weight 1; ignored under `equal-partitions`, where Q / S follow. */
+  /** The number of tokens of a node of weight 1; ignored under `equal-partitions`. */
   readonly tokensPerNode: number;
-  /** N, the replicas of a key: N neighbours on the ring should be distinct nodes. */
+  /** N, the number of replicas. Any N neighbouring partitions should go to distinct nodes. */
   readonly n: number;
 }
 
 /**
- * Places the initial members' tokens. Deterministic in `random`. Throws `ConfigError` when there
- * are fewer partitions than nodes.
+ * Returns a ring with the founders' tokens. The same state of `random` gives the same ring. Under
+ * `equal-partitions`, throws `ConfigError` if there are fewer partitions than nodes.
  */
 export function makeInitialRing(
   members: readonly RingMember[],
@@ -45,14 +45,16 @@ export function makeInitialRing(
     partitions: plan.partitioning === "random-tokens" ? 0 : plan.partitions,
     tokens: sortedByPosition(tokens),
     members: sorted,
-    // Only where it can matter, so that other clusters also take nodes that do not know it.
+    // The zone rule matters only above N = 3. Other clusters leave it out, so that they can also
+    // admit nodes of releases that lack the rule.
     ...plan.n > 3 && { zoneRule: "rounds" },
   };
 }
 
 /**
- * The ring after `member` has joined: it draws tokens of its own, or takes whole partitions until
- * the nodes' replicas are even (`rebalance.ts`). No other token moves.
+ * Returns the ring after `member` has joined. Under `equal-partitions`, the member takes partitions
+ * from other nodes to even out the replicas (`rebalance.ts`). Otherwise the member draws random
+ * tokens. No other token changes.
  */
 export function joinRing(
   ring: RingState,
@@ -71,7 +73,10 @@ export function joinRing(
   return { ...ring, members, tokens: sortedByPosition(tokens) };
 }
 
-/** How many of `partitions` each member should hold: by weight, the largest remainders rounded up. */
+/**
+ * Returns how many partitions each member should hold: shares by weight, of which those with the
+ * largest remainders are rounded up. Each member gets at least one partition if there are enough.
+ */
 export function fairShares(
   members: readonly RingMember[],
   partitions: number,
@@ -95,7 +100,10 @@ export function fairShares(
   return shares;
 }
 
-/** A node without a partition is in no preference list, and a key could have fewer than N owners. */
+/**
+ * Gives each node without a partition one from the node that has the most. A node without a
+ * partition is in no preference list, so a key could otherwise have fewer than N owners.
+ */
 function giveEachOne(shares: Map<NodeId, number>): void {
   for (const [id, share] of shares) {
     if (share > 0) continue;
@@ -122,7 +130,7 @@ function dealPartitions(
   const hands = members.map(({ id, zone }): Hand => ({ id, zone, left: shares.get(id) as number }));
   const dealt: Hand[] = [];
   for (let index = 0; index < partitions; index++) {
-    // The last partitions are neighbours of the first: the ring is a circle.
+    // The ring wraps around, so the last partitions are also neighbours of the first ones.
     const ahead = Math.max(0, index + n - partitions);
     const near = [...dealt.slice(Math.max(0, index - n + 1)), ...dealt.slice(0, ahead)];
     dealt.push(nextOwner(hands, near, random));
@@ -131,8 +139,9 @@ function dealPartitions(
 }
 
 /**
- * The node that is furthest from its share. Neighbours on the ring, and nodes in a neighbour's
- * zone, are avoided where possible.
+ * Chooses the owner of the next partition among the nodes that still need one. If possible, the
+ * choice avoids the owners of the `near` partitions, and then their zones. Among equally good
+ * nodes, the one that needs the most partitions wins, and `random` breaks ties.
  */
 function nextOwner(hands: readonly Hand[], near: readonly Hand[], random: Random): Hand {
   const nearZones = near.map(({ zone }) => zone);
@@ -141,7 +150,8 @@ function nextOwner(hands: readonly Hand[], near: readonly Hand[], random: Random
   let mostLeft = 0;
   for (const hand of hands) {
     const { zone, left: count } = hand;
-    // Most nodes cannot win: in a large cluster, a look at each one's neighbours takes long.
+    // Skip nodes that cannot win, because checking all nodes' neighbours is slow in a large
+    // cluster.
     if (count === 0 || (leastPenalty === 0 && count < mostLeft)) continue;
     const isInNearZone = zone !== undefined && nearZones.includes(zone);
     const penalty = near.includes(hand) ? 2 : isInNearZone ? 1 : 0;

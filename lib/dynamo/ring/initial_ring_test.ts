@@ -44,7 +44,7 @@ Deno.test("a joining node takes no node's last partition", () => {
   }
 });
 
-/** Draws the first of all that are equally good. */
+/** A generator that always draws 0, so that a tie goes to the first candidate. */
 const FIRST: Random = { uint32: () => 0, clone: () => FIRST };
 const ownersOf = ({ tokens }: RingState) => tokens.map(({ owner }) => owner).join(" ");
 
@@ -62,7 +62,8 @@ Deno.test("equal partitions are dealt to nodes of other zones than their neighbo
   const plan = { partitioning: "equal-partitions", partitions: 4, tokensPerNode: 4, n: 2 } as const;
   const zoned = ["a", "b", "c", "d"].map((id, i) => ({ id, weight: 1, zone: i < 2 ? "x" : "y" }));
   assert.equal(ownersOf(makeInitialRing(zoned, plan, FIRST)), "a c b d");
-  // In a single zone a node next to itself is still the last choice.
+  // Even if all nodes share one zone, a node gets two neighbouring partitions only as a last
+  // resort.
   const single = [["a", 2], ["b", 1], ["c", 1]].map(([id, weight]) => ({ id, weight, zone: "x" }));
   const ring = makeInitialRing(single as RingMember[], { ...plan, partitions: 8 }, FIRST);
   assert.equal(ownersOf(ring), "a b a c a b a c");

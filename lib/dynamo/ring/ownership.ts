@@ -1,16 +1,17 @@
 /**
- * Who owns which range of the ring *now*; the tokens say who should (SOSP 2007, section 4.9).
+ * Tracks who owns each range of the ring at present. The tokens only say who should own it (SOSP
+ * 2007, section 4.9).
  *
- * Every point of the circle has a register: its owners and an epoch, which goes up with each change
- * of an owner. Of two registers for the same point the one with the higher epoch wins, then the one
- * whose owners come first in order. So views converge in whatever order news arrives: each is the
- * pointwise maximum of everything heard.
+ * Every point of the ring has a *register*: a list of owners with an epoch. Of two registers for
+ * the same point, the higher epoch wins. Within one epoch, the list of owners that sorts first
+ * wins, and then the list of slots that sorts first. A node keeps the winner at each point, so
+ * nodes that have heard the same registers agree, in whatever order the registers arrived.
  *
- * Under `random-tokens`, ranges are derived and no state of their own: one starts where a token lies
- * and where the register changes, and nowhere else. Nodes that know the same tokens and registers
- * therefore have the same ranges, and a boundary that separates nothing any more disappears on each
- * node by itself. An old register that arrives late cannot bring it back, as it loses at every point.
- * `range_joining.ts` makes the registers of neighbouring ranges equal.
+ * Under `random-tokens`, ranges are derived from the tokens and registers: a range starts at each
+ * token and wherever the register changes, and nowhere else. So when two neighbouring ranges
+ * without a token between them get equal registers (`membership/range_joining.ts`), each node drops
+ * their boundary by itself. An old register that arrives late cannot bring the boundary back,
+ * because that register loses at every point.
  */
 import type { NodeId } from "../types/ids.ts";
 import { assert } from "../util/assert.ts";
@@ -18,16 +19,22 @@ import { lastIndexWhere } from "../util/search.ts";
 import type { Position } from "./position.ts";
 import type { LocalMark, RangeRegister, Segment } from "./ring_state.ts";
 
-/** An interval of the circle; equal ends are the whole of it. */
+/** The positions in [start, end), clockwise. Equal ends mean the whole ring. */
 export type Interval = Pick<RangeRegister, "start" | "end">;
 
 export class Ownership {
-  /** Cut more finely than the ranges where this node has marked a part of one. */
+  /**
+   * The segments, sorted by start. A range has several segments if this node has marked only a part
+   * of the range.
+   */
   private segments: Segment[];
-  /** Where ranges always start; null: at every segment, as partitions are fixed. */
+  /**
+   * The positions at which a range always starts, which are the tokens under `random-tokens`. Null
+   * under the other partitionings, whose segments are never joined.
+   */
   private boundaries: ReadonlySet<Position> | null = null;
 
-  /** `segments` are sorted by start; `self` is the node whose view this is. */
+  /** `segments` must be sorted by start. `self` is the node that keeps this view of the owners. */
   constructor(segments: readonly Segment[], private readonly self: NodeId) {
     this.segments = [...segments];
   }
@@ -36,20 +43,20 @@ export class Ownership {
     return this.segments;
   }
 
-  /** From now on ranges start at these positions, and elsewhere only where registers differ. */
+  /** Makes a range start at each of `boundaries`, and elsewhere only where registers differ. */
   cutAt(boundaries: ReadonlySet<Position>): void {
     this.boundaries = boundaries;
     for (const position of boundaries) this.split(position);
   }
 
-  /** The ranges, without the local marks. */
+  /** Returns one segment for each range, without this node's local marks. */
   ranges(): readonly Segment[] {
     return this.joined(this.segments.map(withoutMarks));
   }
 
   /**
-   * Drops marks that have served their purpose, and boundaries that separate nothing. That a range
-   * was filled matters until this node has heard that it is an owner.
+   * Drops the `filled` marks for which `isSpent` holds, and joins equal neighbouring segments. By
+   * default, a `filled` mark is spent once this node is among the segment's owners.
    */
   tidy(isSpent = ({ owners }: Segment): boolean => owners.includes(this.self)): void {
     this.segments = this.joined(this.segments.map((segment) => {
@@ -59,24 +66,24 @@ export class Ownership {
     }));
   }
 
-  /** Joins neighbours that are equal and have no boundary between them. */
+  /** Joins neighbouring segments that are equal, unless a range must start between them. */
   private joined(segments: Segment[]): Segment[] {
     const { boundaries } = this;
     if (boundaries === null) return segments;
-    // Before the first segment lies the last one, which runs over the top of the circle.
+    // The first segment is compared with the last segment, which wraps around to meet it.
     return segments.filter((segment, i) =>
       boundaries.has(segment.start) || !isSame(segment, segments.at(i - 1) as Segment)
     );
   }
 
-  /** Draws a boundary. Both sides keep their owners, epoch and marks. */
+  /** Splits a segment at the position. Both parts keep the segment's owners, epoch and marks. */
   split(at: Position): void {
     const index = this.indexAt(at);
     const segment = this.segments.at(index) as Segment;
     if (segment.start !== at) this.segments.splice(index + 1, 0, { ...segment, start: at });
   }
 
-  /** Merges a register; true when it was news for some point of its range. */
+  /** Merges a register into the segments. Returns true if the register won at any point. */
   merge(register: RangeRegister): boolean {
     this.split(register.start);
     this.split(register.end);
@@ -89,11 +96,13 @@ export class Ownership {
     return changed;
   }
 
+  /** Returns the segment under a register that has won, with the local marks that still apply. */
   private succeed(segment: Segment, { owners, epoch, slots }: RangeRegister): Segment {
     const next = withSlots({ start: segment.start, owners, epoch }, slots);
-    // It became an owner by copying the range, even if it hears of a later register first.
+    // `filled` survives any register that names this node as an owner. The node may hear of a later
+    // epoch before it hears of the epoch that completed its transfer.
     const isFilled = segment.filled === true && owners.includes(this.self);
-    // A fence is a promise about an epoch: another register of the same epoch does not lift it.
+    // A fence is a promise about an epoch, so another register of the same epoch does not lift it.
     const isFenced = segment.fenced === true && epoch === segment.epoch;
     const kept = isFilled ? { ...next, filled: true as const } : next;
     if (!isFenced) return kept;
@@ -103,8 +112,9 @@ export class Ownership {
   }
 
   /**
-   * Fences those segments of the range that still have its epoch. They are marks of the disk once
-   * {@link mark} is called for them; what is one already stays it, as it may have been promised.
+   * Fences the interval's segments that still have the given epoch. A new fence is `unsaved` until
+   * {@link mark} is called for it. A segment that is already fenced stays as it is, because its
+   * fence may have been promised to a receiver.
    */
   fence({ start, end, epoch }: Omit<LocalMark, "mark">): void {
     this.split(start);
@@ -118,7 +128,10 @@ export class Ownership {
     );
   }
 
-  /** Sets a local mark on those segments of its range that still have its epoch. */
+  /**
+   * Sets a local mark on the interval's segments that still have the mark's epoch. Marking a
+   * segment as `fenced` also clears `unsaved`, so that the next save includes the fence.
+   */
   mark({ start, end, epoch, mark }: LocalMark): void {
     this.split(start);
     this.split(end);
@@ -133,7 +146,7 @@ export class Ownership {
     );
   }
 
-  /** The marks that the disk is to have. */
+  /** Returns the marks to be saved: all `filled` marks, and the fences that are not `unsaved`. */
   marks(): LocalMark[] {
     return this.segments.flatMap(({ start, epoch, fenced, unsaved, filled }, i) => {
       const place = { start, end: this.endOf(i), epoch };
@@ -148,7 +161,7 @@ export class Ownership {
     return (this.segments[(index + 1) % this.segments.length] as Segment).start;
   }
 
-  /** The segments that lie in the interval, wholly or in part. */
+  /** Returns the segments that lie wholly or partly in the interval. */
   segmentsIn({ start, end }: Interval): Segment[] {
     const first = this.segments.at(this.indexAt(start)) as Segment;
     const others = this.segments.filter((segment) =>
@@ -163,17 +176,23 @@ export class Ownership {
     );
   }
 
-  /** The segment with that position; -1 for the last one, which runs over the top of the circle. */
+  /**
+   * Returns the index of the segment that contains the position. Below the first segment's start
+   * the result is -1, which `Array.at` reads as the last segment, the one that wraps around.
+   */
   private indexAt(position: Position): number {
     const { segments } = this;
     return lastIndexWhere(segments.length, (i) => (segments[i] as Segment).start <= position);
   }
 }
 
-/** Kept, so that a register that has not changed is the same object: see `fingerprint.ts`. */
+/**
+ * Caches each segment's register, so that an unchanged register stays the same object.
+ * `util/fingerprint.ts` caches digests by object, and then need not digest the register again.
+ */
 const registers = new WeakMap<Segment, RangeRegister>();
 
-/** The registers of these ranges that have changed since the cluster was created. */
+/** Returns the registers of the ranges whose epoch is above 1. Every node knows epoch 1. */
 export function registersOf(ranges: readonly Segment[]): RangeRegister[] {
   return ranges.flatMap((range, i) => {
     const { start, owners, epoch, slots } = range;
@@ -200,12 +219,14 @@ function isSame(one: Segment, other: Segment): boolean {
 }
 
 /**
- * Asserts what no change may break. Segments are sorted, and each ends where the next one starts, so
- * they cover the circle once. At no point does the epoch go down, and a fence lasts as long as its
- * epoch.
+ * Asserts the invariants of a change from the segments `before` to the segments `after`:
+ *
+ * - The new segments are sorted by start, with no start twice.
+ * - At no point of the ring does the epoch go down.
+ * - A fenced point stays fenced unless its epoch has gone up.
  */
 export function requireSuccession(before: readonly Segment[], after: readonly Segment[]): void {
-  // What lies below the first start belongs to the last segment, which runs over the top of the circle.
+  // Positions below the first start belong to the last segment, which wraps around.
   let was = before.at(-1) as Segment;
   let is = after.at(-1) as Segment;
   let former = 0;
@@ -231,7 +252,7 @@ export function requireSuccession(before: readonly Segment[], after: readonly Se
   }
 }
 
-/** The register or segment with these slots, left out where they are 0, 1, 2, … */
+/** Adds `slots` to a register or segment, unless the slots are the default 0, 1, 2, … */
 export function withSlots<T extends { readonly owners: readonly NodeId[] }>(
   place: T,
   slots: readonly number[] | undefined,
@@ -239,7 +260,7 @@ export function withSlots<T extends { readonly owners: readonly NodeId[] }>(
   return slots === undefined || slots.every((slot, i) => slot === i) ? place : { ...place, slots };
 }
 
-/** Whether the position lies in [start, end), clockwise; equal ends are the whole circle. */
+/** True if the position lies in [start, end), clockwise. Equal ends mean the whole ring. */
 export function isWithin(position: Position, start: Position, end: Position): boolean {
   if (start < end) return position >= start && position < end;
   return position >= start || position < end;

@@ -16,7 +16,7 @@ const registers: fc.Arbitrary<RangeRegister> = fc.record({
   epoch: fc.integer({ min: 1, max: 4 }),
 });
 
-/** The segment of each eighth of the circle, whatever the boundaries. */
+/** Describes the owners and epoch at each eighth of the ring, wherever the segments are cut. */
 function pointwise(ownership: Ownership): string[] {
   return Array.from({ length: PARTS }, (_, part) => {
     const { list } = ownership;
@@ -33,7 +33,7 @@ Deno.test("ownership: merging is independent of order and repetition", () => {
     const shift = news.length === 0 ? 0 : turn % news.length;
     for (const each of [...news.slice(shift), ...news.slice(0, shift), ...news]) other.merge(each);
     assert.deepEqual(pointwise(one), pointwise(other));
-    // A third instance gets the same from the list of one of them.
+    // A third node reaches the same view from the registers that the first node would send.
     const third = new Ownership(initial(), "c");
     for (const each of registersOf(one.ranges())) third.merge(each);
     assert.deepEqual(

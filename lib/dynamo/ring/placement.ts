@@ -1,31 +1,38 @@
 /**
- * Who takes part in a request: the first N *healthy* nodes of the key's preference list, so that a
- * primary that is down, refuses or stays silent has a stand-in further along the ring (the sloppy
- * quorum, SOSP 2007, section 4.6). Under a strict quorum there are no stand-ins.
+ * Chooses the nodes that take part in a request: the first N *healthy* nodes of the key's
+ * preference list. A primary that is down, refuses or stays silent gets a stand-in from further
+ * along the ring (the sloppy quorum, SOSP 2007, section 4.6). A strict quorum has no stand-ins.
  */
 import type { NodeId } from "../types/ids.ts";
 import type { Ring } from "./ring.ts";
 import { seriesOf } from "./slots.ts";
 
+/** A node that was chosen for a request, and the role in which the node is asked. */
 export interface Place {
   readonly node: NodeId;
   readonly primary: boolean;
-  /** The primary that it stands in for; null for a primary itself. */
+  /** The primary for which `node` stands in; null if `node` is asked as a primary. */
   readonly standsInFor: NodeId | null;
-  /** The slot that it owns (`RangeRegister.slots`); null for a stand-in, whose copy is one of its own. */
+  /**
+   * The slot of `node` in the key's range; null if `node` is no owner. A quorum counts each slot
+   * once, and each copy without a slot separately.
+   */
   readonly slot: number | null;
 }
 
 export type Health = (node: NodeId) => boolean;
 
 export class Placement {
-  /** In the order in which they were chosen. Few, so a linear search is quick. */
+  /** The places chosen so far, in order. A request has few places, so a linear search is quick. */
   private readonly places: Place[] = [];
   private primaries: readonly NodeId[];
-  /** All who own the key, or have owned it since the request began, and the slot of each. */
+  /**
+   * The key's owners at the request's start, and the successors that the request has found since.
+   * `slots[i]` is the slot of `holders[i]`.
+   */
   private holders: readonly NodeId[];
   private slots: readonly number[];
-  /** The series that the slots are in. */
+  /** The series of the range's slots when the request began: see `slots.ts`. */
   private readonly series: number;
 
   constructor(
@@ -33,7 +40,7 @@ export class Placement {
     private range: number,
     private readonly sloppy: boolean,
     readonly self: NodeId,
-    /** Whether this node has fenced the range: then it is not used as an owner. */
+    /** True if this node has fenced the range, and so must not be chosen as a primary. */
     isFenced = false,
   ) {
     const owners = ring.primaries(range);
@@ -44,8 +51,8 @@ export class Placement {
   }
 
   /**
-   * The first N healthy nodes. Where there are not enough, primaries that are believed down are
-   * used too. Under a strict quorum, all primaries.
+   * Chooses the first N healthy nodes, and returns all places so far. A primary that is believed
+   * down is chosen too if no stand-in is left for it. A strict quorum gets all primaries.
    */
   first(isUp: Health): readonly Place[] {
     for (const primary of this.primaries) {
@@ -59,29 +66,30 @@ export class Placement {
     return this.places;
   }
 
-  /** The place of a coordinator that owns the key. It is taken with those of the others. */
+  /** Returns the place of a coordinator that owns the key. {@link first} records that place. */
   coordinatorInside(): Place {
     const slot = this.slotOf(this.self) ?? null;
     return { node: this.self, primary: true, standsInFor: null, slot };
   }
 
   /**
-   * The place of a coordinator that is not among the first N and keeps a copy itself: it stands in
-   * for a primary that is believed down, or else for the first one.
+   * Chooses the place of a coordinator that is no primary but keeps a copy of the write. The
+   * coordinator stands in for the first primary that is believed down, or else for the first
+   * primary.
    */
   coordinatorOutside(isUp: Health): Place {
     const down = this.primaries.find((primary) => !isUp(primary));
     return this.take(this.self, down ?? this.primaries[0] ?? this.self);
   }
 
-  /** A stand-in for a node that cannot be reached; undefined when there is none. */
+  /** Chooses a stand-in for `node`. Returns undefined if the quorum is strict or none is left. */
   replacementOf(node: NodeId, isUp: Health): Place | undefined {
     const place = this.placeOf(node);
     if (!this.sloppy || place === undefined) return undefined;
     return this.standIn(place.standsInFor ?? node, isUp);
   }
 
-  /** Which of these nodes stand in, and for whom. */
+  /** Returns the stand-ins among `nodes`, each with the primary for which it holds a hint. */
   hintsAt(nodes: readonly NodeId[]): { readonly holder: NodeId; readonly for: NodeId }[] {
     const hints: { holder: NodeId; for: NodeId }[] = [];
     for (const holder of nodes) {
@@ -112,9 +120,10 @@ export class Placement {
   }
 
   private take(node: NodeId, standsInFor: NodeId | null): Place {
-    // A stand-in may have come to own the key since: then its copy is that of its slot.
+    // A stand-in may have become an owner since the request began. Its copy then counts for its
+    // slot.
     const slot = this.slotOf(node) ?? this.ring.slotOf(this.range, node) ?? null;
-    // An owner that may not serve as one, because its disk is not confirmed, stands in as others do.
+    // An owner whose disk is not confirmed may coordinate as a stand-in, and is then no primary.
     const primary = standsInFor === null && this.primaries.includes(node);
     const place = { node, primary, standsInFor, slot };
     this.places.push(place);
@@ -124,8 +133,10 @@ export class Placement {
   // Owners that change while the request is under way: see `membership` ---------------------------
 
   /**
-   * The owner that has succeeded `node`, which refused, since the request began: the one that has its
-   * slot now, however many owners have changed. Undefined when there is none.
+   * Chooses the successor of `node`, a primary that has given the range up since the request began.
+   * The successor is the owner that has `node`'s slot in the newer `ring`, however many moves lie
+   * between. Returns undefined if `node` is still an owner, if no owner has the slot, or if the
+   * slot's owner already takes part in the request.
    */
   successorOf(node: NodeId, ring: Ring, range: number): Place | undefined {
     const owners = ring.primaries(range);
@@ -148,8 +159,8 @@ export class Placement {
   }
 
   /**
-   * Whether the node has come to own the key under other slots than those that this request began
-   * with. It cannot be told whose copy it has, so it could be counted twice.
+   * True if the node has become an owner since the request began, with a slot of another series.
+   * The request cannot tell whose copy such a node has inherited, and might count that copy twice.
    */
   private isRenumbered(node: NodeId): boolean {
     const slot = this.ring.slotOf(this.range, node);

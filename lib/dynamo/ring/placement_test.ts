@@ -43,7 +43,7 @@ Deno.test("placement: each replacement is used once, and none under a strict quo
   assert.equal(strict.replacementOf(primaries[1] as string, up), undefined);
 });
 
-/** The ring after changes of owners: everywhere as before, and in one range other ones. */
+/** Returns the ring with new owners in the ranges of `changes`, and range 0 split at `cuts`. */
 function moved(
   before: Ring,
   changes: Readonly<Record<number, Pick<RangeRegister, "owners" | "slots">>>,
@@ -139,7 +139,7 @@ Deno.test("placement: an owner whose slot was numbered anew is not asked, as it 
   for (const [slots, expected] of [[[0, 1, 2], heir], [[1_024, 1_025, 1_026], other]] as const) {
     const placement = new Placement(before, 5, true, third);
     placement.first(up);
-    // SECOND is still asked, so nobody succeeds it; the ring is the new one from now on.
+    // Looking for the successor of `first` also makes the placement adopt the new ring.
     placement.successorOf(first, moved(before, { 5: { owners, slots } }), 5);
     const chosen = slots[0] === 0 ? heir : placement.replacementOf(second, up)?.node;
     assert.equal(chosen, expected);

@@ -1,23 +1,23 @@
 /**
- * Where a key lies on the ring: the MD5 of its UTF-8 bytes, a point of a 128-bit circle
- * (SOSP 2007, section 4.3).
+ * A key's position on the ring is the MD5 of the key's UTF-8 bytes, a number of 128 bits (SOSP
+ * 2007, section 4.3).
  */
 import { md5 } from "js-md5";
 
-/** 32 lower-case hex digits, so that string order is numeric order. */
+/** A position on the ring as 32 lower-case hex digits, so that string order is numeric order. */
 export type Position = string;
 
 const RING_BITS = 128;
 
 /**
- * A request needs its key's position many times, and in the simulator so do all replicas. Caching positions
- * lets the simulator run 1.2 times as many events a second. A larger cache would save little more, and the
- * garbage collector would have to move all of it.
+ * The size of the cache of positions. A request needs its key's position many times, and in the
+ * simulator all replicas share the cache. The cache lets the simulator run 1.2 times as many events
+ * a second. A larger cache would save little more, and would burden the garbage collector.
  */
 const KNOWN_MAX = 2_048;
 const known = new Map<string, Position>();
 
-/** The MD5 position of a key. */
+/** Returns the key's position on the ring, from the cache if possible. */
 export function positionOf(key: string): Position {
   const remembered = known.get(key);
   if (remembered !== undefined) return remembered;
@@ -29,12 +29,13 @@ export function positionOf(key: string): Position {
 
 const HEX_DIGITS = Array.from("0123456789abcdef", (digit) => digit.charCodeAt(0));
 
-/** The character codes of one position, written over for each. */
+/** A buffer for the character codes of one position, which each call of `md5Of` reuses. */
 const codes: number[] = new Array(RING_BITS / 4).fill(0);
 
 /**
- * 32 hex digits. This function is several times as fast as `md5.hex`, which goes through Node's crypto where
- * there is one. Joining strings would leave a tree of them behind.
+ * Returns the MD5 of the text as 32 hex digits. This function is several times as fast as
+ * `md5.hex`, which uses Node's crypto module where available. The result is built from character
+ * codes, because concatenation would leave a tree of partial strings in memory.
  */
 export function md5Of(text: string): string {
   const bytes = md5.array(text);
@@ -46,7 +47,7 @@ export function md5Of(text: string): string {
   return String.fromCharCode.apply(null, codes);
 }
 
-/** The start of part `index` when the ring is cut into `parts` equal parts. */
+/** Returns the start of part `index` when the ring is cut into `parts` equal parts. */
 export function boundaryOf(index: number, parts: number): Position {
   return toPosition((BigInt(index) << BigInt(RING_BITS)) / BigInt(parts));
 }
@@ -55,23 +56,23 @@ export function toPosition(point: bigint): Position {
   return point.toString(16).padStart(RING_BITS / 4, "0");
 }
 
-/** The next point of the ring, clockwise. */
+/** Returns the next position clockwise. The highest position is followed by zero. */
 export function positionAfter(position: Position): Position {
   return toPosition(BigInt.asUintN(RING_BITS, BigInt(`0x${position}`) + 1n));
 }
 
-/** The share of the ring, in 0 … 1, from `start` clockwise to `end`; the whole ring when equal. */
+/** Returns the share of the ring, 0 … 1, from `start` clockwise to `end`. Equal ends give 1. */
 export function shareBetween(start: Position, end: Position): number {
   const share = fractionAt(end) - fractionAt(start);
   return start < end ? share : share + 1;
 }
 
-/** As many hex digits as a number holds exactly. */
+/** The most hex digits that a JavaScript number always holds exactly (52 bits). */
 const DIGITS = 13;
 
 /**
- * How far round the ring the position lies, in 0 … 1. Big integers would take ten times as long, and a
- * Merkle tree asks for every record that changes.
+ * Returns how far round the ring the position lies, in 0 … 1. BigInt arithmetic would take ten
+ * times as long, and a Merkle tree needs this fraction for every record that changes.
  */
 function fractionAt(position: Position): number {
   let point = 0;
@@ -79,9 +80,10 @@ function fractionAt(position: Position): number {
   return point / 16 ** DIGITS;
 }
 
-/** The value of one hex digit of the position, 0 … 15. */
+/** Returns the value, 0 … 15, of the position's hex digit at index `at`. */
 export function digitAt(position: Position, at: number): number {
   const code = position.charCodeAt(at);
-  // Only letters have bit 6. Using that bit avoids a branch that the CPU could not predict.
+  // Bit 6 is set in the codes of a to f, and not in those of 0 to 9. Using that bit avoids a branch
+  // that the CPU could not predict.
   return (code & 15) + 9 * (code >> 6);
 }

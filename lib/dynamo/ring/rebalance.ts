@@ -1,10 +1,12 @@
 /**
- * Which equal partitions change hands at a join or a leave (SOSP 2007, section 6.2, strategy 3).
+ * Chooses the equal partitions that change owners when a node joins or leaves (SOSP 2007, section
+ * 6.2, strategy 3).
  *
- * Equal numbers of tokens are not enough. A node holds the ranges whose walks reach its tokens, and
- * two of its tokens side by side share most of theirs. So each choice is judged by the replicas: a
- * newcomer takes, one at a time, the partition that evens them out most, and each partition of a node
- * that leaves goes to the node with which they are most even. No other token changes its owner.
+ * Equal numbers of tokens do not give equal loads. A node holds a replica of each range whose walk
+ * reaches one of the node's tokens, and two neighbouring tokens share most of their ranges. So each
+ * choice is judged by how evenly it spreads the replicas. A joining node takes one partition at a
+ * time, the best of a random sample. Each partition of a leaving node goes to the member that is
+ * best for it. No other token changes its owner.
  */
 import type { NodeId } from "../types/ids.ts";
 import { type Random, shuffled } from "../types/random.ts";
@@ -12,18 +14,22 @@ import type { RingMember, RingState, Token } from "./ring_state.ts";
 import { ownersAmong } from "./zones.ts";
 
 /**
- * The partitions that a newcomer compares for each one that it takes. Two newcomers that compared all
- * would choose the same ones, and one of them would lose its share if they joined at the same time.
+ * The number of partitions that a joining node samples for each partition that it takes. If two
+ * nodes joined at once and compared all partitions, they would choose the same ones, and one of the
+ * two nodes would lose its share.
  */
 const CANDIDATES = 16;
-/** A replica is copied only to close a gap of this share of the mean, unless it has to move anyway. */
+/**
+ * Sets the price of copying a replica. An avoidable copy pays off only if it narrows a gap between
+ * two nodes' replica counts of roughly this share of the mean, or more.
+ */
 const GAP_MIN = 0.07;
-/** How much more it counts that a node is above the mean: the busiest node limits the cluster. */
+/** Weights the extra cost of a node above the mean, since the busiest node limits the cluster. */
 const EXCESS_FACTOR = 50;
-/** How often the partitions of a leaving node are placed, each time in view of all the others. */
+/** The number of passes over a leaving node's partitions. Later passes improve earlier choices. */
 const PASSES = 3;
 
-/** The tokens after `newcomer`, a member of the ring without a token, has taken its share. */
+/** Returns the tokens after `newcomer`, a member without a token, has taken its share. */
 export function takePartitions(
   ring: RingState,
   newcomer: NodeId,
@@ -32,7 +38,7 @@ export function takePartitions(
 ): Token[] {
   const layout = new Layout(ring, n, ring.members, newcomer);
   const order = shuffled(random, [...ring.tokens.keys()]);
-  // Ends when a whole turn through the partitions has found nothing to take.
+  // The loop ends when a whole pass over the partitions has found none worth taking.
   for (let next = 0, inVain = 0; inVain < order.length;) {
     const sample = Array.from({ length: CANDIDATES }, () => order[next++ % order.length] as number);
     const free = sample.filter((index) => layout.mayGive(index, newcomer));
@@ -45,7 +51,7 @@ export function takePartitions(
   return layout.tokens();
 }
 
-/** The tokens after the `staying` members have been given those of all other nodes. */
+/** Returns the tokens after those of all other nodes have been given to the `staying` members. */
 export function givePartitions(
   ring: RingState,
   staying: readonly RingMember[],
@@ -64,15 +70,15 @@ export function givePartitions(
   return layout.tokens();
 }
 
-/** A token's new owner, and what follows from it. */
+/** The effects of giving the token at `index` to the node `owner`. */
 interface Change {
   readonly index: number;
   readonly owner: NodeId;
-  /** The new owners of the ranges `index`, `index - 1`, …, as far as they differ. */
+  /** The new owners of the ranges `index`, `index - 1`, …, up to the first unchanged range. */
   readonly lists: readonly (readonly NodeId[])[];
-  /** How many replicas each node gains. */
+  /** The number of replicas that each node gains; negative for a loss. */
   readonly gains: ReadonlyMap<NodeId, number>;
-  /** Below 0 if it is an improvement. */
+  /** The amount by which the layout's cost would rise; negative for an improvement. */
   readonly cost: number;
 }
 
@@ -84,24 +90,27 @@ function cheapest(changes: readonly Change[]): Change | undefined {
 }
 
 /**
- * A ring whose tokens change owners. Its cost is the sum of (replicas² + tokens²) ÷ weight over its
- * members, which is lowest where both follow the weights. To that it adds the cube of each member's
- * excess over the mean, and a price for each replica that is copied.
+ * A working copy of a ring whose tokens change owners, with a cost that measures its imbalance. The
+ * cost is the sum of three terms:
+ *
+ * - (replicas² + tokens²) ÷ weight for each member, which is lowest if both follow the weights.
+ * - A multiple of the cube of each member's excess of replicas over the mean.
+ * - A price for each replica that has to be copied.
  */
 class Layout {
-  /** Null where a token is vacant. */
+  /** The owner of each token; null while the token is vacant. */
   private owners: (NodeId | null)[];
-  /** The owners of each range, and what they were at the start. */
+  /** `lists` has each range's present owners, and `before` its owners before any change. */
   private readonly lists: (readonly NodeId[])[] = [];
   private readonly before: readonly (readonly NodeId[])[];
   private readonly replicas = new Map<NodeId, number>();
   private readonly tokenCounts = new Map<NodeId | null, number>();
   private readonly weights: ReadonlyMap<NodeId | null, number>;
   private readonly zones: ReadonlyMap<NodeId, string | undefined>;
-  /** The replicas of a node of weight 1, if all were even. */
+  /** The number of replicas that a node of weight 1 would hold in a perfectly even ring. */
   private readonly mean: number;
 
-  /** Copies to the `newcomer` are free: they are the purpose of its join. */
+  /** Copies to the `newcomer` cost nothing, because they are the purpose of its join. */
   constructor(
     private readonly ring: RingState,
     private readonly n: number,
@@ -117,7 +126,7 @@ class Layout {
     this.before = [...this.lists];
   }
 
-  /** Takes the tokens from the nodes that do not stay, and returns their places. */
+  /** Takes the tokens from the nodes that do not stay, and returns the indexes of those tokens. */
   vacate(): number[] {
     this.owners = this.owners.map((owner) => this.weights.has(owner) ? owner : null);
     this.count();
@@ -127,7 +136,7 @@ class Layout {
   private count(): void {
     const { owners } = this;
     let next: readonly NodeId[] = [];
-    // Twice round, because the walks of the last ranges go on at the first token.
+    // The loop goes round the ring twice, because the last ranges' walks wrap to the first tokens.
     for (let step = 2 * owners.length - 1; step >= 0; step--) {
       const range = step % owners.length;
       next = this.lists[range] = this.listOf(owners[range] ?? null, next);
@@ -138,7 +147,7 @@ class Layout {
     for (const id of owners) add(this.tokenCounts, id, 1);
   }
 
-  /** A range's owners follow from its own token and from the owners of the next range. */
+  /** Derives a range's owners from the node that has its token and the next range's owners. */
   private listOf(first: NodeId | null, next: readonly NodeId[]): readonly NodeId[] {
     if (first === null) return next;
     const walk = [first, ...next.filter((id) => id !== first)];
@@ -149,13 +158,19 @@ class Layout {
     return this.tokenCounts.get(id) ?? 0;
   }
 
-  /** A node's last partition stays: without one it is in no preference list. */
+  /**
+   * True if the token may be given to the node `to`. No node loses its last token, because a node
+   * without tokens is in no preference list.
+   */
   mayGive(index: number, to: NodeId): boolean {
     const owner = this.owners[index] ?? null;
     return owner === null || (owner !== to && this.tokensOf(owner) > 1);
   }
 
-  /** What it would mean to give a token to `owner`. It spreads back until a range keeps its owners. */
+  /**
+   * Computes the effects of giving a token to `owner`, without applying them. The change spreads
+   * counterclockwise from the token's range, until it meets a range that keeps its owners.
+   */
   change(index: number, owner: NodeId): Change {
     const { length } = this.owners;
     const lists: (readonly NodeId[])[] = [];
@@ -199,7 +214,7 @@ class Layout {
     });
   }
 
-  /** A node's part of the cost, if it gains replicas and tokens. Nodes that do not stay have none. */
+  /** Returns a node's part of the cost after the given gains; 0 for a node that does not stay. */
   private costOf(id: NodeId, replicaGain: number, tokenGain: number): number {
     const weight = this.weights.get(id);
     if (weight === undefined) return 0;

@@ -1,16 +1,16 @@
 /**
- * The ring: which nodes hold a key.
+ * The ring says which nodes hold a key.
  *
- * Every node puts tokens on the circle; walking clockwise from a key, the first N distinct nodes are
- * its primaries, and the walk goes on to rank every other node as a fallback. The three partitionings
- * of the paper's section 6.2 differ in where a walk may start:
+ * Every node has tokens on the ring. A *walk* goes clockwise from token to token. The first N
+ * distinct nodes that a key's walk meets are the key's primaries, and the further nodes are its
+ * stand-ins. The three partitionings of the paper's section 6.2 differ in where a walk starts:
  *
- * - `random-tokens`: at the key. Ranges are what lies between two tokens.
- * - `random-tokens-equal-partitions`: at the end of the key's equal partition.
- * - `equal-partitions`: tokens sit on the partition boundaries, and a partition's walk starts at its own.
+ * - `random-tokens`: at the key. A range reaches from one token to the next.
+ * - `random-tokens-equal-partitions`: at the end of the equal partition that contains the key.
+ * - `equal-partitions`: at the start of that partition, where each partition has its own token.
  *
- * A *range* is a half-open interval [start, end) of the ring with one preference list.
- * The state is plain data; {@link Ring} is the index over it.
+ * A *range* is a half-open interval [start, end) of the ring with one preference list. `RingState`
+ * is the ring as plain data, and {@link Ring} is an immutable index over that data.
  */
 import type { NodeId } from "../types/ids.ts";
 import { assert } from "../util/assert.ts";
@@ -22,14 +22,18 @@ import type { RangeRegister, RingState, Token } from "./ring_state.ts";
 import { firstOfSeries, seriesOf } from "./slots.ts";
 import { ownersAmong } from "./zones.ts";
 
-/** One change of a range's owners: the sender gives way to the receiver. Either may be null. */
+/**
+ * One change of a range's owners, in which the receiver replaces the sender. Without a sender an
+ * owner is added, and without a receiver an owner is dropped. With neither, the owners only change
+ * their order.
+ */
 export interface OwnerStep {
   readonly range: number;
   readonly sender: NodeId | null;
   readonly receiver: NodeId | null;
 }
 
-/** A range of the ring. `index` counts from the one that starts first. */
+/** A range of the ring. Ranges are numbered from 0, in the order of their starts. */
 export interface Range {
   readonly index: number;
   readonly start: Position;
@@ -40,7 +44,7 @@ const indexes = new WeakMap<RingState, Ring>();
 
 export class Ring {
   readonly state: RingState;
-  /** N, the replicas of a key. */
+  /** N, the number of replicas of each key. */
   readonly n: number;
   private cachedVersion: string | undefined;
   private readonly starts: readonly Position[];
@@ -49,13 +53,13 @@ export class Ring {
   private readonly zoneCount: number;
   private readonly plannedByRange: (readonly NodeId[] | undefined)[];
   private cachedSteps: readonly OwnerStep[] | undefined;
-  /** Null where nothing has to change, undefined where it was not looked yet. */
+  /** Each range's next step: null if the range needs none, undefined if not computed yet. */
   private readonly stepByRange: (OwnerStep | null | undefined)[];
   private cachedGrid: string | undefined;
   private cachedHolders: number | undefined;
   private rangesByOwner: ReadonlyMap<NodeId, readonly number[]> | undefined;
 
-  /** `before`: the ring that this one follows, from which it takes over what has not changed. */
+  /** `before` is the previous ring, whose cached results are reused where they still hold. */
   constructor(state: RingState, n: number, before?: Ring) {
     if (state.tokens.length === 0) throw new Error("Cannot index a ring without tokens");
     this.state = state;
@@ -95,8 +99,8 @@ export class Ring {
   }
 
   /**
-   * The owners of the range now, in the order of the preference list: N distinct nodes, or all when
-   * there are fewer.
+   * Returns the range's present owners, in the order of the preference list. A range has N distinct
+   * owners, unless the cluster has fewer nodes or the range has yet to gain an owner.
    */
   primaries(range: number): readonly NodeId[] {
     return this.state.segments?.[range]?.owners ?? this.planned(range);
@@ -106,7 +110,7 @@ export class Ring {
     return this.primaries(this.rangeOfKey(key));
   }
 
-  /** Every node, ranked: the primaries, then the fallbacks in the order they are asked. */
+  /** Returns the range's primaries, followed by the stand-ins in the order of the walk. */
   preferenceList(range: number): readonly NodeId[] {
     const primaries = this.primaries(range);
     const others = this.walk(range, this.state.members.length)
@@ -115,8 +119,8 @@ export class Ring {
   }
 
   /**
-   * Who should own it according to the tokens: the first N distinct nodes clockwise (SOSP 2007,
-   * section 4.3).
+   * Returns the nodes that should own the range according to the tokens: the first N distinct nodes
+   * clockwise (SOSP 2007, section 4.3). With several zones, `zones.ts` chooses among the nodes.
    */
   planned(range: number): readonly NodeId[] {
     const cached = this.plannedByRange[range];
@@ -133,12 +137,12 @@ export class Ring {
     return planned;
   }
 
-  /** Nodes with at least one token. */
+  /** The number of nodes that have at least one token. */
   private get holderCount(): number {
     return this.cachedHolders ??= new Set(this.state.tokens.map(({ owner }) => owner)).size;
   }
 
-  /** Distinct owners clockwise, until there are `count`. */
+  /** Walks clockwise from the range, and returns the first `count` distinct nodes with a token. */
   private walk(range: number, count: number): NodeId[] {
     const { tokens } = this.state;
     const first = this.firstTokenOf(range);
@@ -160,10 +164,10 @@ export class Ring {
       case "equal-partitions":
         return range;
       case "random-tokens":
-        // Past every token, the walk goes on at the first.
+        // If no token follows the range's start, `walk` wraps this index around to the first token.
         return lastAtOrBelow(this.tokenPositions, this.starts[range] as Position) + 1;
       case "random-tokens-equal-partitions": {
-        // The last partition ends where the circle starts: at the first token.
+        // The last partition ends at position zero, so its walk starts at the first token.
         const { end } = this.range(range);
         const positions = this.tokenPositions;
         return lastIndexWhere(positions.length, (i) => (positions[i] as Position) < end) + 1;
@@ -182,12 +186,12 @@ export class Ring {
     return this.starts.keys();
   }
 
-  /** The ranges that the node owns now. */
+  /** Returns the numbers of the ranges that the node owns at present. */
   rangesOf(node: NodeId): number[] {
     if (this.state.segments !== undefined) {
       return Array.from(this.ranges).filter((range) => this.primaries(range).includes(node));
     }
-    // All simulated nodes share the first ring, so one pass serves them all.
+    // Simulated nodes share the initial ring, so one pass finds the ranges of all nodes.
     if (this.rangesByOwner === undefined) {
       const owned = new Map<NodeId, number[]>(this.state.members.map(({ id }) => [id, []]));
       for (const range of this.ranges) {
@@ -207,13 +211,13 @@ export class Ring {
     };
   }
 
-  /** The share of the ring, in 0 … 1, that lies in the range. */
+  /** Returns the share of the ring, in 0 … 1, that the range covers. */
   shareOf(index: number): number {
     const { start, end } = this.range(index);
     return shareBetween(start, end);
   }
 
-  /** The parts of an interval that lie in different ranges, in order; equal ends are the circle. */
+  /** Cuts the interval at the ranges' boundaries, and returns the parts in clockwise order. */
   partsOf({ start, end }: Interval): Interval[] {
     const cuts = [start];
     const first = this.rangeAt(start);
@@ -225,7 +229,10 @@ export class Ring {
     return cuts.map((cut, i) => ({ start: cut, end: cuts[i + 1] ?? end }));
   }
 
-  /** Equal on two nodes exactly when their rings are: 12 hex digits of a digest. */
+  /**
+   * A digest of the partitioning, tokens, members and present owners, as 12 hex digits. Two nodes
+   * compare versions to find out whether they know the same ring.
+   */
   get version(): string {
     const { partitioning, partitions, tokens, members, segments } = this.state;
     return this.cachedVersion ??= md5Of(
@@ -233,9 +240,7 @@ export class Ring {
     ).slice(0, 12);
   }
 
-  /**
-   * The index over a ring, made once for each state: the simulated nodes of one cluster share it.
-   */
+  /** Returns the `Ring` for a state, from a cache, so that simulated nodes share one index. */
   static over(state: RingState, n: number): Ring {
     const known = indexes.get(state);
     if (known !== undefined && known.n === n) return known;
@@ -244,38 +249,38 @@ export class Ring {
     return made;
   }
 
-  /** A ring never changes, so a copied replica shares it. */
+  /** Returns this same object: a ring never changes, so a cloned replica can share it. */
   clone(): Ring {
     return this;
   }
 
   // Owners that change while a node joins or leaves: see `membership` -----------------------------
 
-  /** The slots of {@link primaries}: see {@link RangeRegister}. */
+  /** Returns the slot of each of the range's owners, in the order of {@link primaries}. */
   slots(range: number): readonly number[] {
     return this.state.segments?.[range]?.slots ?? initialSlots(this.primaries(range).length);
   }
 
-  /** The range's register, as it is sent. */
+  /** Returns the range's register, in the form that is sent to peers. */
   register(range: number): RangeRegister {
     const { start, end } = this.range(range);
     const owners = this.primaries(range);
     return withSlots({ start, end, owners, epoch: this.epochOf(range) }, this.slots(range));
   }
 
-  /** The slot of a node that owns the range now; undefined for others. */
+  /** Returns the node's slot in the range, or undefined if the node does not own the range. */
   slotOf(range: number, node: NodeId): number | undefined {
     return this.slots(range)[this.primaries(range).indexOf(node)];
   }
 
-  /** The range's register after a step. */
+  /** Returns the register that the step would give its range, with the epoch raised by one. */
   registerAfter(step: OwnerStep): RangeRegister {
     const { start, end } = this.range(step.range);
     const epoch = this.epochOf(step.range) + 1;
     return withSlots({ start, end, owners: this.after(step), epoch }, this.slotsAfter(step));
   }
 
-  /** The receiver takes the sender's slot, or the first free one. */
+  /** Returns the slots after a step. The receiver gets the sender's slot, or else a free slot. */
   private slotsAfter(step: OwnerStep): readonly number[] {
     const { range, sender } = step;
     const taken = this.slots(range);
@@ -285,28 +290,34 @@ export class Ring {
     return this.after(step).map((owner) => this.slotOf(range, owner) ?? inherited ?? free);
   }
 
-  /** How often an owner of the range has changed, from 1. */
+  /** Returns the epoch of the range's register. Every range starts in epoch 1. */
   epochOf(range: number): number {
     return this.state.segments?.[range]?.epoch ?? 1;
   }
 
-  /** Equal where two rings are cut at the same places: only then do range numbers mean the same. */
+  /**
+   * A digest of the ranges' starts, as 12 hex digits. A range number means the same on two rings
+   * only if their grids are equal.
+   */
   get grid(): string {
     return this.cachedGrid ??= md5Of(this.starts.join()).slice(0, 12);
   }
 
-  /** For every range whose owners are not the planned ones, the next change of one owner. */
+  /** The next step of each range whose owners differ from the planned owners, or their order. */
   get steps(): readonly OwnerStep[] {
     return this.cachedSteps ??= this.state.segments === undefined ? [] : this.findSteps();
   }
 
-  /** Whether a range always starts here: at a token or a partition, whoever the owners are. */
+  /**
+   * True if the range that starts at the position can never be joined with the range before it,
+   * because a token or a partition starts there.
+   */
   isBoundary(position: Position): boolean {
     if (this.state.partitioning !== "random-tokens") return true;
     return this.tokenPositions[lastAtOrBelow(this.tokenPositions, position)] === position;
   }
 
-  /** Whether an owner of the range is about to change. */
+  /** True if the range has a step left to make before its owners are as planned. */
   isMoving(range: number): boolean {
     return this.steps.some((step) => step.range === range);
   }
@@ -330,7 +341,7 @@ export class Ring {
     return { range, sender, receiver };
   }
 
-  /** The owners after a step, in the planned order as far as they are planned. */
+  /** Returns the owners after a step: the planned owners in their order, then any others. */
   after({ range, sender, receiver }: OwnerStep): readonly NodeId[] {
     const planned = this.planned(range);
     const owners = this.primaries(range).filter((id) => id !== sender);
@@ -342,12 +353,12 @@ export class Ring {
 
 const initialSlotsOf: (readonly number[])[] = [];
 
-/** 0, 1, 2, …: the slots of a range whose owners were never renumbered. */
+/** Returns 0, 1, 2, …, which are the slots of a range whose register lists none. */
 function initialSlots(owners: number): readonly number[] {
   return initialSlotsOf[owners] ??= Array.from({ length: owners }, (_, slot) => slot);
 }
 
-/** Index of the last start at or below the position, -1 when all lie above. */
+/** Returns the index of the last start at or below the position, or -1 if there is none. */
 function lastAtOrBelow(starts: readonly Position[], position: Position): number {
   return lastIndexWhere(starts.length, (index) => (starts[index] as Position) <= position);
 }

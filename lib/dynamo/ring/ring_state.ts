@@ -1,4 +1,4 @@
-/** The ring and the ownership of its ranges as plain data: kept on disks and sent between nodes. */
+/** The ring and the owners of its ranges as plain data, which nodes store and exchange. */
 import type { NodeId } from "../types/ids.ts";
 import type { Position } from "./position.ts";
 
@@ -10,75 +10,137 @@ export const PARTITIONINGS: readonly Partitioning[] = [
   "random-tokens-equal-partitions",
 ];
 
-/** A token: its planned owner, and an epoch that goes up with each change of it. */
+/** A position on the ring that is assigned to a node. Tokens say who should own each range. */
 export interface Token {
   readonly position: Position;
   readonly owner: NodeId;
+  /**
+   * The token's version, from 1. Under `equal-partitions` the version rises each time the token is
+   * given to another node, and the higher version wins. It is unrelated to the epochs of ranges.
+   */
   readonly epoch: number;
 }
 
-/** A node as the ring knows it. Zones are optional: replicas span them when they are given. */
+/** A node as the ring knows it. If nodes have zones, a range's owners are spread over the zones. */
 export interface RingMember {
   readonly id: NodeId;
-  /** Relative capacity, above 0: tokens follow it. */
+  /** The node's relative capacity, above 0. A node's share of the tokens follows its weight. */
   readonly weight: number;
   readonly zone?: string;
 }
 
-/** How owners are spread over zones: see `zones.ts`. */
+/** The rule by which a range's owners are spread over zones: see `zones.ts`. */
 export type ZoneRule = "rounds";
 
 export interface RingState {
   readonly partitioning: Partitioning;
   /** Q, the number of equal partitions; 0 under `random-tokens`. */
   readonly partitions: number;
-  /** Sorted by position. */
+  /** The tokens, sorted by position. */
   readonly tokens: readonly Token[];
-  /** Sorted by id: those that tokens are placed for. */
+  /** The members that should hold tokens, sorted by id. Members that are leaving are left out. */
   readonly members: readonly RingMember[];
-  /** Fixed at the founding. Absent up to N = 3, and in clusters that release 0.2 or older founded. */
+  /**
+   * The zone rule is fixed when the cluster is founded. The rule is absent if N is at most 3, or if
+   * release 0.2 or older founded the cluster.
+   */
   readonly zoneRule?: ZoneRule;
   /**
-   * The present owners. Absent until the membership changes: then owners follow the tokens one
-   * range and one owner at a time. Sorted by start.
+   * The present owners of each range, sorted by start and without local marks. The list is absent
+   * until the membership first changes, and the owners are then the ones that the tokens give.
+   * After a change, each range catches up with the tokens by replacing one owner at a time.
    */
   readonly segments?: readonly Segment[];
 }
 
-/** A range of the ring with one list of owners; it ends where the next one starts. */
+/**
+ * A piece of the ring with one list of owners. A segment ends where the next segment starts.
+ *
+ * `fenced`, `unsaved` and `filled` are *local marks*: they record this node's part in a move, and
+ * are never sent to peers. Only the segments inside `Ownership` carry marks. For the steps of a
+ * move, see "Moving a range" in docs/design.md.
+ */
 export interface Segment {
   readonly start: Position;
-  /** In the order of the preference list. */
+  /** The segment's owners, in the order of the preference list. */
   readonly owners: readonly NodeId[];
-  /** See {@link RangeRegister}. */
+  /** The slot of each owner, as in {@link RangeRegister.slots}. */
   readonly slots?: readonly number[];
-  /** 1 when the cluster is created. */
+  /** The version of the list of owners, as in {@link RangeRegister.epoch}. */
   readonly epoch: number;
-  /** Local to this node, never sent: it will not serve the segment any more under this epoch. */
+  /**
+   * True if this node has *fenced* the segment: while the segment has this `epoch`, the node takes
+   * part in no new client request as an owner of the range. Without the fence, a sender could
+   * acknowledge a write after the receiver's last copy, and later reads could miss that write.
+   *
+   * Invariant: only a register with a higher epoch clears `fenced`. Another register of the same
+   * epoch does not, even if it names other owners. `requireSuccession` asserts this.
+   *
+   * - While the node serves the range, even during a receiver's first copy, `fenced` is absent.
+   * - The sender sets `fenced` and `unsaved` when the receiver asks for the fence. An owner that
+   *   gives the range up without a receiver sets both without being asked.
+   * - When the changes under way have ended, `unsaved` is cleared and `fenced` is saved. The
+   *   receiver is answered only after that save, and a restart reads the mark back from the disk.
+   * - A node that may have lost fences with its disk sets only `fenced`
+   *   (`recovery/lost_fences.ts`).
+   * - In a higher epoch `fenced` is absent again, whether or not the node is still an owner.
+   */
   readonly fenced?: true;
-  /** Local too: the fence waits for changes under way, and the disk does not get it before. */
+  /**
+   * True if the segment's fence already refuses new requests, but must not be saved yet. Writes
+   * that began before the fence may still be acknowledged, and a sender must acknowledge nothing
+   * once its fence is on the disk. Without `unsaved`, a save of the membership for any other reason
+   * would store the fence too early.
+   *
+   * Invariant: `unsaved` implies `fenced`, and `Ownership.marks` leaves an unsaved fence out. A
+   * fence that is saved, or is being saved, never becomes unsaved again: a receiver may rely on it.
+   *
+   * - Without a fence, `unsaved` is absent.
+   * - From `Ownership.fence` until no record of the range is being changed, `unsaved` is true. A
+   *   crash in this state loses the fence, which is safe because it has been promised to nobody.
+   * - From `Ownership.mark` on, `unsaved` is absent. The fence is then part of every save, but is
+   *   durable only when the first of these saves has succeeded.
+   */
   readonly unsaved?: true;
   /**
-   * Local to this node: it holds everything that the owner before it held. Kept as long as it is an
-   * owner, so that its answers count.
+   * True if this node, as a receiver, has finished copying the segment. The node has then copied
+   * all that the sender held after its fence or, without a live sender, all that the remaining
+   * owners held. A node that becomes an owner without this mark must copy the range before it
+   * answers reads (`recovery/holdings.ts`).
+   *
+   * Invariant: `filled` is set only on a segment that still has the epoch of the transfer, and is
+   * durable before the node asks the register writer to make it an owner. The mark survives a new
+   * register only if that register names this node as an owner.
+   *
+   * - Until a transfer has copied everything, `filled` is absent.
+   * - After the transfer, while `owners` lacks this node, `filled` is true. The node may already be
+   *   an owner without having heard of it, so it must not leave (`Membership.mayOwnUnheard`).
+   * - When a register adds this node to `owners`, `filled` stays true, and tells recovery that the
+   *   range came with its data. The next merge of membership entries drops the mark.
+   * - When a refill begins, `filled` is dropped, because it describes an earlier state of the disk.
    */
   readonly filled?: true;
 }
 
-/** A register as it is sent: a range with its owners. Equal ends mean the whole circle. */
+/** A range with its owners, as nodes exchange it. Equal ends mean the whole ring. */
 export interface RangeRegister {
   readonly start: Position;
   readonly end: Position;
   readonly owners: readonly NodeId[];
   /**
-   * The slot of each owner: 0, 1, 2, … when left out. A slot stays with its place when the owner
-   * changes, so an owner and its successors have the same one, and a quorum counts each slot once.
+   * The slot of each node in `owners`; absent if the slots are 0, 1, 2, … A receiver inherits the
+   * sender's slot, and a quorum counts each slot once: see `slots.ts`.
    */
   readonly slots?: readonly number[];
+  /**
+   * The version of the list of owners: 1 at the founding, and never lower than before. The register
+   * writer raises the epoch to change the owners, to lift a fence or to join ranges, and may skip
+   * numbers (`membership/epochs.ts`).
+   */
   readonly epoch: number;
 }
 
-/** A local mark as it is kept on this node's disk. */
+/** A segment's `fenced` or `filled` mark as this node stores it, with the epoch it applies to. */
 export interface LocalMark {
   readonly start: Position;
   readonly end: Position;

@@ -110,7 +110,7 @@ Deno.test("ring: equal partitions are distributed fairly, and neighbours have di
     for (const token of ring.state.tokens) held.set(token.owner, (held.get(token.owner) ?? 0) + 1);
     const counts = [...held.values()];
     assert.ok(Math.max(...counts) - Math.min(...counts) <= 1, `${nodes} nodes hold ${counts}`);
-    // At the end of the circle two neighbours may have the same owner. Walks skip it.
+    // The last partitions are not checked, because two neighbours there may have the same owner.
     for (let range = 0; range < 128 - 2 * ring.n; range++) {
       const owners = [0, 1, 2].map((step) => ring.state.tokens[(range + step) % 128]?.owner);
       assert.deepEqual(owners, ring.primaries(range), `partition ${range} of ${nodes} nodes`);
@@ -142,7 +142,7 @@ Deno.test("ring: a join changes preference lists only by adding the node, and no
         const is = grown.primariesOfKey(`key-${i}`);
         if (!is.includes("new")) assert.deepEqual(is, was);
         if (plan.partitioning === "equal-partitions") continue;
-        // The tokens of other nodes stay, so the rest of the list is the old one without its end.
+        // Other nodes keep their tokens, so the remaining owners are a prefix of the old owners.
         const others = is.filter((id) => id !== "new");
         assert.deepEqual(others, was.slice(0, others.length));
       }
@@ -169,7 +169,7 @@ Deno.test("ring: different rings have different versions", () => {
   assert.notEqual(found(3, "equal-partitions", 8).version, found(4, "equal-partitions", 8).version);
 });
 
-/** The ring's state with its owners written down, as it is after the first change. */
+/** Returns the ring's state with explicit segments, as after the first membership change. */
 function withOwners(ring: Ring): RingState & { readonly segments: readonly Segment[] } {
   const segments = Array.from({ length: ring.rangeCount }, (_, range) => ({
     start: ring.range(range).start,

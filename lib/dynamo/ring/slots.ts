@@ -1,16 +1,17 @@
 /**
- * Slots: the places in a range's list of owners. A slot stays with its place when the owner changes,
- * so an owner and its successors have the same one, and a quorum counts each slot once.
+ * A *slot* is one of a range's places for an owner. A receiver inherits the sender's slot, and a
+ * quorum counts each slot once: see "Why the quorums overlap" in docs/design.md.
  *
- * Where two ranges are joined, their owners are the same and may have different slots. The joined
- * range then numbers them anew, in the next *series*. Slots of different series say nothing about
- * each other: a request that began under the earlier one counts only the owners that it knew then.
+ * Two ranges that are joined have the same owners, but an owner may have a different slot in each.
+ * In that case the joined range gets new slot numbers, from the next *series*. Slots of different
+ * series cannot be compared, so a request that began in an earlier series asks no node that has
+ * become an owner in a later one (`Placement.isRenumbered`).
  */
 
-/** More than a range has owners. */
+/** The number of slots in a series. A range never has this many owners. */
 const SERIES_LENGTH = 1_024;
 
-/** The series of a range's slots; all of them are in one. */
+/** Returns the series of a range's slots. All slots of one range are in the same series. */
 export function seriesOf(slots: readonly number[]): number {
   return Math.floor((slots[0] ?? 0) / SERIES_LENGTH);
 }

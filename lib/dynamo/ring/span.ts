@@ -1,10 +1,13 @@
-/** Parts of the ring as a listing meets them. It goes from zero to the top, so a span never wraps. */
+/**
+ * Spans are the parts of the ring that a listing of keys reads. A listing goes from position zero
+ * to the top of the ring, so a span never wraps around.
+ */
 import type { Position } from "./position.ts";
 import type { Ring } from "./ring.ts";
 
 export const ZERO: Position = "0".repeat(32);
 
-/** From `start` up to `end`, which is not included. An end of null is the top of the ring. */
+/** The positions from `start` up to, but not including, `end`. Null is the top of the ring. */
 export interface Span {
   readonly start: Position;
   readonly end: Position | null;
@@ -18,16 +21,16 @@ export function earlierEnd(one: Span["end"], other: Span["end"]): Span["end"] {
   return one !== null && isBelow(one, other) ? one : other;
 }
 
-/** From the position to the end of its range. */
+/** Returns the span from `start` to the end of its range, or to the top if the range wraps. */
 export function restOfRange(ring: Ring, start: Position): Span {
   const { end } = ring.range(ring.rangeAt(start));
   return { start, end: end > start ? end : null };
 }
 
 /**
- * The roundest position that is above `lower` and not above `upper`: between 3a17… and 3c52… it is 3c00….
- * A page ends there and not at a key's own position, which would let the holder of a cursor test guesses
- * of that key.
+ * Returns a position above `lower` and not above `upper`, with as many trailing zeros as possible.
+ * For 3a17… and 3c52… the result is 3c00…. A listing's page ends at such a position, because a
+ * key's exact position would let anyone who sees the cursor test guesses of that key.
  */
 export function positionBetween(lower: Position, upper: Position): Position {
   const differsAt = [...upper].findIndex((digit, i) => digit !== lower[i]);

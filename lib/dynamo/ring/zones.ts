@@ -1,14 +1,18 @@
 /**
- * Which nodes of a walk own a range when nodes have zones (SOSP 2007, section 4.6).
+ * Chooses a range's owners when nodes have zones (SOSP 2007, section 4.6).
  *
- * Zones are filled in rounds: the nearest node of each zone, then the second nearest of each, and so
- * on. So N = 5 in three zones gives 2, 2 and 1. A ring without a `zoneRule` has one round, and then
- * takes the nearest nodes of any zone, which can give 3, 1 and 1. Up to N = 3 both agree.
+ * The owners are chosen in rounds: the nearest node of each zone, clockwise from the range, then
+ * the second nearest of each zone, and so on. With N = 5, three zones thus get 2, 2 and 1 owners. A
+ * ring without a `zoneRule` has only the first round, and then takes the nearest nodes of any zone,
+ * which can give 3, 1 and 1. Up to N = 3, both rules choose the same owners.
  */
 import type { NodeId } from "../types/ids.ts";
 import type { ZoneRule } from "./ring_state.ts";
 
-/** The N owners among `nodes`, which are distinct and in the order of the walk. They keep that order. */
+/**
+ * Returns the `n` owners among `nodes`, or all nodes if there are fewer. `nodes` must be distinct
+ * and in clockwise order, and the result keeps that order.
+ */
 export function ownersAmong(
   nodes: readonly NodeId[],
   n: number,
