@@ -1,6 +1,6 @@
 /**
- * What an operator may ask of a running node: to compare its trees with the co-owners now, to pause
- * anti-entropy, to change the membership, and to accept a loss.
+ * An operator's requests to a running node, and their replies. An operator can run or pause
+ * anti-entropy, change the membership, and accept a loss of data.
  */
 import type { Position } from "../ring/position.ts";
 import type { ErrorReply } from "./client_messages.ts";
@@ -10,25 +10,28 @@ import type { MembershipAct, MembershipPlan } from "./membership_plan.ts";
 export type AdminRequest =
   | ExchangeOrder
   | MembershipOrder
-  /** Ends the loss of this node's ranges with these starts, and each doubt whose ranges are all named. */
+  /**
+   * Accepts a loss of data. `ranges` has the starts of ranges. Those of them that this node owns
+   * count as complete from then on, and each doubt ends whose ranges are all listed.
+   */
   | { readonly method: "loss.accept"; readonly ranges: readonly Position[] };
 
 export type MembershipOrder =
-  /** Shows what the change would move. Nothing changes yet. */
+  /** Asks for a plan that shows what a membership change would move. Nothing changes yet. */
   | { readonly method: "membership.plan"; readonly act: MembershipAct }
-  /** Carries the plan out, if the membership has not changed since it was made here. */
+  /** Commits a plan that this node has made, unless members or tokens have changed since. */
   | { readonly method: "membership.commit"; readonly planId: string }
   | { readonly method: "membership.transfers" };
 
 /** The progress of membership changes, in the view of one node. */
 export interface TransfersState {
   readonly members: readonly (Member & { readonly memberStatus: MemberStatus })[];
-  /** Changes of owners that are still to be made; 0 when every node has all its ranges. */
+  /** The number of ranges whose owners are not yet as planned; 0 when all moves are done. */
   readonly left: number;
   readonly moves: readonly TransferState[];
-  /** Whether this node still has copies of ranges that it does not own any more. */
+  /** True if this node may still have copies of ranges that it has handed over. */
   readonly orphanedReplicas: boolean;
-  /** Records that this node keeps for others and has not delivered yet. */
+  /** The number of hints that this node holds or is storing, and has yet to deliver. */
   readonly hints: number;
 }
 
@@ -39,41 +42,44 @@ interface TransferState {
   readonly epoch: number;
   readonly from: NodeId | null;
   readonly to: NodeId | null;
-  /** Known to the receiver only; other nodes report `waiting`. */
+  /** The transfer's phase. Only the receiver knows the phase; other nodes report `waiting`. */
   readonly phase: TransferPhase | "waiting";
-  /** Copied by this node so far. */
+  /** The number of keys that this node has copied in the transfer so far. */
   readonly keys: number;
 }
 
 export interface ExchangeOrder {
   readonly method: "anti-entropy";
-  /** Compare now: one range, that of one key, or (empty) every range; null: compare nothing. */
+  /**
+   * What to compare at once: one range, the range of one key, or all ranges if the object is empty.
+   * Null compares nothing.
+   */
   readonly exchange: { readonly range?: number; readonly key?: string } | null;
-  /** Stop or resume the scheduled comparisons; a restart resumes them. */
+  /** True pauses scheduled anti-entropy and the scrub. False, or a restart, resumes them. */
   readonly pause?: boolean;
 }
 
-/** How one comparison with one co-owner went. */
+/** The outcome of one anti-entropy exchange with another owner. */
 export interface ExchangeReport {
   readonly peer: NodeId;
   readonly startedAt: Micros;
   readonly tookUs: Micros;
-  /** Ranges compared, and those whose roots differed. */
+  /** The number of ranges in the exchange. `rangesDiffering` counts those whose roots differed. */
   readonly ranges: number;
   readonly rangesDiffering: number;
   readonly keysRepaired: number;
   readonly keysFailed: number;
-  /** False when the peer fell silent or refused on the way. */
+  /** True if the exchange went through all its ranges, even if some keys were not repaired. */
   readonly completed: boolean;
 }
 
 export interface AntiEntropyState {
   readonly paused: boolean;
-  /** Whether the trees say what the disk holds: after a start they are built in the background. */
+  /** True if this node's Merkle trees are built, which happens in the background after a start. */
   readonly ready: boolean;
-  /** With whom this node compares at the moment. */
+  /** The peer of the exchange that this node is running; null if there is none. */
   readonly underWay: NodeId | null;
-  /** The last comparison that this node began with each peer. */
+  /** For each peer, the report of the last finished exchange that this node began with it. */
   readonly last: Readonly<Record<NodeId, ExchangeReport>>;
 }
 
@@ -81,24 +87,28 @@ export type AdminReply =
   | { readonly status: "plan"; readonly plan: MembershipPlan }
   | { readonly status: "committed"; readonly plan: MembershipPlan }
   | (TransfersState & { readonly status: "transfers" })
-  /** The ranges that were lost on this node, or in doubt. The other nodes follow by themselves. */
+  /**
+   * Answers `loss.accept` with the starts of the ranges whose loss or doubt has ended. The other
+   * nodes learn of the acceptance by themselves.
+   */
   | { readonly status: "accepted"; readonly ranges: readonly Position[] }
   | {
     readonly status: "anti-entropy";
     readonly state: AntiEntropyState;
-    /** The exchanges that were ordered, all over now. */
+    /** The reports of the exchanges that the operator ordered, all of which have ended. */
     readonly exchanges: readonly ExchangeReport[];
-    /** Co-owners that could not be compared with, as they are believed down. */
+    /** The other owners that were skipped because they are believed down. */
     readonly unreachable: readonly NodeId[];
   }
   | ErrorReply;
 
+/** The phases of a range's transfer, in order. See `membership/range_transfer.ts`. */
 export type TransferPhase =
-  /** Reading which keys are on this node's disk already. */
+  /** The receiver reads which keys of the range are already on its own disk. */
   | "reading"
   | "copying"
   | "fencing"
-  /** Copying what was written before the fence took effect. */
+  /** The receiver copies what was written before the sender's fence took effect. */
   | "closing"
   | "saving"
   | "advancing";

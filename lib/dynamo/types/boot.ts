@@ -5,9 +5,10 @@ import type { NodeId } from "./ids.ts";
 import type { Knobs } from "./knobs.ts";
 
 /**
- * The condition of a *settled* disk: one that had no refill left to do when it saved its condition.
- * Stores and messages spell this value `whole`. A backup of a settled disk has the same condition, so
- * a restarted node reports its disk as settled only once it trusts the disk again (`LifeStatus`).
+ * The condition of a *settled* disk, which had no refill left to do when it saved its condition.
+ * Stores and messages spell this value `whole`. A backup of a settled disk has the same condition,
+ * so a restarted node reports its disk as settled only once it trusts the disk again
+ * (`LifeStatus`).
  */
 export const SETTLED = "whole";
 
@@ -17,9 +18,9 @@ export const SETTLED = "whole";
  */
 export type DiskCondition = typeof SETTLED | "recovering";
 
-/** Durable on the disk that it describes. */
+/** The state that a disk stores about itself. */
 export interface DiskState {
-  /** The number of this start; the next one has a higher number. */
+  /** The incarnation of the present start. The disk's next start gets a higher incarnation. */
   readonly incarnation: number;
   readonly condition: DiskCondition;
 }
@@ -30,34 +31,40 @@ export const BOOT_NUMBERS = 2 ** 24;
 /** The identity of a replica at one start. */
 export interface Boot {
   readonly self: NodeId;
-  /** Names the data directory: a replaced disk has another. */
+  /** The id of the data directory. A backup has the same id, and a replaced disk has another. */
   readonly dataId: string;
-  /** Durable, and higher at every start than any that a peer was ever told. */
+  /**
+   * A counter on the disk that rises at every start. A backup or a new disk can repeat a number, so
+   * the node raises its incarnation when a peer remembers an equal or higher one of another boot.
+   */
   readonly incarnation: number;
-  /** Random, below {@link BOOT_NUMBERS}. Tells apart two starts with the same incarnation. */
+  /** A random number below {@link BOOT_NUMBERS} that tells apart starts with one incarnation. */
   readonly bootNumber: number;
-  /** How many changes the disk had taken before this start; each one raises it. */
+  /** The disk's count of changes before this start. Every durable change raises the count. */
   readonly writes: number;
-  /** The start before this one, as the disk remembers it; absent at the first one. */
+  /** The previous start, as the disk remembers it; absent if the disk records no earlier start. */
   readonly previous?: { readonly incarnation: number; readonly bootNumber: number };
-  /** The disk was used by a release whose starts no peer remembers, so there is no `previous`. */
+  /**
+   * True if the disk last ran under a release whose starts no peer remembers. Such a disk has no
+   * `previous` start, although it was used.
+   */
   readonly migrated?: true;
-  /** Absent until the node has first saved a condition, as a member (`recovery/disk_state.ts`). */
+  /** The disk's saved condition; absent until the node first saves one as a member. */
   readonly condition?: DiskCondition;
-  /** Only older releases write these two: see `older_releases.ts`. */
+  /** Only older releases write `refilled` and `wasWhole`: see `recovery/older_releases.ts`. */
   readonly refilled?: true;
   readonly wasWhole?: true;
-  /** The membership as the disk remembers it; absent until it differs from the initial one. */
+  /** The membership document that the disk has stored; absent if none was ever saved. */
   readonly membership?: MembershipDocument;
-  /** The name that an operator has given to the snapshots of all disks: see `restore.ts`. */
+  /** The name that the operator gave with `--restored`: see `recovery/restore.ts`. */
   readonly restored?: string;
   /** When the disk last ran before this start, ms since 1970; absent if that is unknown. */
   readonly ranAtMs?: number;
-  /** How many hints the disk holds, by target. */
+  /** The number of hints on the disk, for each node that hints are kept for. */
   readonly hints?: readonly (readonly [NodeId, number])[];
   /**
-   * Ids of calls and disk accesses are above this number (default 0), so that a host can tell them
-   * from other numbers.
+   * The replica's ids for calls and disk accesses are above this number (default 0), so that a host
+   * can tell the ids from other numbers.
    */
   readonly idsFrom?: number;
   /** Internal settings. Only the simulator overrides their defaults. */
@@ -65,9 +72,10 @@ export interface Boot {
 }
 
 /**
- * The cause of a refill if the disk was *rolled back*: it is the node's own directory, but in an older
- * state, such as a backup. The API spells this value `restored`. In the code, a *restore* is only the
- * restart of all nodes from snapshots (`recovery/restore.ts`), which rolls each disk back.
+ * The cause of a refill if the disk was *rolled back*: the disk is the node's own directory, but in
+ * an older state, such as a backup. The API spells this value `restored`. In the code, a *restore*
+ * is only the restart of all nodes from snapshots (`recovery/restore.ts`), which rolls each disk
+ * back.
  */
 export const ROLLED_BACK = "restored";
 
@@ -84,25 +92,20 @@ export interface DiskName {
 export interface RecoveryState {
   readonly status: "settled" | "unconfirmed" | "recovering";
   readonly cause: RecoveryCause | null;
-  /** Ranges that are still to be copied from their other owners. */
+  /** The number of ranges that this node has yet to copy from their other owners. */
   readonly ranges: number;
-  /** Nodes whose answer or data is waited for. */
+  /** The nodes whose answers or data the recovery is waiting for. */
   readonly waitingFor: readonly NodeId[];
   /** The name of the restore that this node is waiting to finish; absent if there is none. */
   readonly restoring?: string;
   /**
-   * The nodes in `waitingFor` whose snapshots are from the other side of an earlier restore. Absent
-   * if there is none.
+   * The nodes in `waitingFor` whose snapshots do not fit this node's, because another restore lies
+   * between them. Absent if there are none.
    */
   readonly otherSide?: readonly NodeId[];
-  /**
-   * The starts of this node's ranges that were never complete on its disk; absent if there is none.
-   */
+  /** The starts of this node's ranges that were never complete on its disk; absent if none. */
   readonly neverComplete?: readonly Position[];
-  /**
-   * The starts of the cluster's ranges that are in doubt or lost with W disks; absent if there is
-   * none.
-   */
+  /** The starts of all the cluster's ranges that an open doubt covers; absent if there are none. */
   readonly doubtful?: readonly Position[];
   /** The missing disks that the ranges in `doubtful` wait for. */
   readonly missing?: readonly DiskName[];

@@ -1,4 +1,4 @@
-/** What clients ask of a node, and what it answers. */
+/** The requests that clients send to a node, and the node's replies. */
 import type { CausalContext, Siblings } from "../versions/versions.ts";
 import type { DynamoError } from "./errors.ts";
 import type { NodeId } from "./ids.ts";
@@ -13,7 +13,7 @@ export interface RequestOptions {
   readonly pw?: number;
   readonly sloppy?: boolean;
   readonly timeoutMs?: number;
-  /** False: nobody will read the reply's `replicas`, so it is empty. */
+  /** Set to false if nobody reads the reply's `replicas`, which is then empty. Default true. */
   readonly traced?: boolean;
 }
 
@@ -25,47 +25,50 @@ interface GetRequest extends RequestOptions {
 export interface PutRequest extends RequestOptions {
   readonly method: "put";
   readonly key: string;
-  /** Base64. */
+  /** The value's bytes, in base64. */
   readonly value: string;
   readonly contentType: string;
   readonly context: CausalContext | null;
-  /** The first to answer the read that gave the context: who the `fastest` choice prefers. */
+  /**
+   * The node that first answered the read from which `context` came. With the setting `coordinator:
+   * fastest`, the write is forwarded to that node if possible.
+   */
   readonly fastest?: NodeId;
 }
 
 export interface DeleteRequest extends RequestOptions {
   readonly method: "delete";
   readonly key: string;
-  /** Null: delete what the coordinator reads at R. */
+  /** The versions to delete. If null, the coordinator deletes what it reads from R replicas. */
   readonly context: CausalContext | null;
   readonly fastest?: NodeId;
 }
 
-/** What a client may ask of any node. */
+/** A request for one key, which a client may send to any node. */
 export type ClientRequest = GetRequest | PutRequest | DeleteRequest;
 
-/** How one replica took part in a request. Pages draw the request's timing from this. */
+/** How one replica took part in a request. The dashboard draws a request's timing from traces. */
 export interface ReplicaTrace {
   readonly node: NodeId;
   readonly primary: boolean;
-  /** `pending`: no answer by the time the client got its own. */
+  /** The outcome is `pending` if the replica had not answered when the trace was taken. */
   readonly outcome: "answered" | "failed" | "pending";
-  /** µs after the coordinator took the request on. */
+  /** When the replica was asked, in µs since the coordinator accepted the request. */
   readonly sentUs: number;
   readonly answeredUs?: number;
-  /** Reads: the dots that it held. */
+  /** For a read, the dots of the versions that the replica returned. */
   readonly dots?: readonly (readonly [string, number])[];
-  /** Failures: why. */
+  /** The reason for the outcome `failed`. */
   readonly reason?: string;
 }
 
 /** How far a request has come at its coordinator. */
 export interface RequestProgress {
-  /** The id under which the request came in; for a forwarded write, its `requestId`. */
+  /** The host's id of the request or, for a forwarded write, its `requestId`. */
   readonly request: number | string;
-  /** µs since the coordinator took the request on. */
+  /** The time since the coordinator accepted the request, in µs. */
   readonly ageUs: number;
-  /** µs until it answered; null while it has not. */
+  /** The time that the coordinator took to answer, in µs; null until it has answered. */
   readonly tookUs: number | null;
   readonly replicas: readonly ReplicaTrace[];
 }
@@ -73,14 +76,14 @@ export interface RequestProgress {
 export interface ReadReply {
   readonly status: "read";
   readonly key: string;
-  /** Values only; empty when the key is absent or deleted. */
+  /** The versions that have a value, without tombstones; empty if the key is absent or deleted. */
   readonly siblings: Siblings;
-  /** Null when no replica has ever heard of the key. */
+  /** The context for the next write; null if no answer had a version, not even a tombstone. */
   readonly context: CausalContext | null;
   readonly coordinator: NodeId;
   /**
-   * The nodes that had answered before this answer, at least one. The first of them is the `fastest`
-   * choice for the write that follows.
+   * The replicas that had answered before this reply, in the order of their answers. The list is
+   * never empty, and a client may pass its first node as `fastest` in the next write.
    */
   readonly answerers: readonly NodeId[];
   readonly replicas: readonly ReplicaTrace[];
@@ -91,12 +94,15 @@ export interface WriteReply {
   readonly key: string;
   readonly context: CausalContext;
   readonly coordinator: NodeId;
-  /** Nodes that had committed before this answer, fallbacks included. */
+  /** The nodes that had acknowledged the write before this reply, including stand-ins. */
   readonly acks: readonly NodeId[];
   /** The nodes in `acks` that hold a hint, each with the owner for which the hint is kept. */
   readonly hints: readonly { readonly holder: NodeId; readonly for: NodeId }[];
   readonly replicas: readonly ReplicaTrace[];
-  /** Only for a delete without a context: whether its read met a value. Older nodes leave it out. */
+  /**
+   * Set only for a delete without a context: true if the delete's read found a value. Nodes of
+   * older releases leave the field out.
+   */
   readonly found?: boolean;
 }
 

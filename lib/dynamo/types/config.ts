@@ -1,24 +1,27 @@
 /**
  * A cluster's configuration. `FixedConfig` is set when the cluster is created and never changes.
- * The rest may differ from start to start, and a request may override some of it.
+ * `TunableConfig` may differ from start to start, and a request may override some of its settings.
  */
 import { type Partitioning, PARTITIONINGS } from "../ring/ring_state.ts";
 import { VERSION_MODES, type VersionMode } from "../versions/versions.ts";
 
-/** Fixed when the cluster is created, and stored on every node. */
+/** The settings that are fixed when the cluster is created. Every node stores them. */
 export interface FixedConfig {
   readonly cluster: string;
-  /** N, the replicas of a key. */
+  /** N, the number of replicas of each key. */
   readonly n: number;
   readonly partitioning: Partitioning;
-  /** Q, the equal partitions. */
+  /** Q, the number of equal partitions of the ring; ignored under `random-tokens`. */
   readonly partitions: number;
-  /** Tokens of a node of weight 1, under the two random partitionings. */
+  /** The number of tokens of a node of weight 1; ignored under `equal-partitions`. */
   readonly tokensPerNode: number;
   readonly mode: VersionMode;
 }
 
-/** How a node outside a key's primaries chooses who coordinates (SOSP 2007, sections 4.5, 5 and 6.4). */
+/**
+ * How a node that does not own a key chooses the owner to which it forwards a request (SOSP 2007,
+ * sections 4.5, 5 and 6.4).
+ */
 export type CoordinatorChoice = "first" | "random" | "fastest" | "least-loaded";
 export const COORDINATOR_CHOICES: readonly CoordinatorChoice[] = [
   "first",
@@ -28,20 +31,21 @@ export const COORDINATOR_CHOICES: readonly CoordinatorChoice[] = [
 ];
 
 /**
- * When a replica acknowledges a write: `commit`, once it is on the disk; `buffered`, once it is in
- * memory, while one replica still commits first (SOSP 2007, section 6.1).
+ * When a replica acknowledges a write. With `commit`, it does so once the write is on its disk.
+ * With `buffered`, it does so from memory, except for one replica of each write, which still
+ * commits first (SOSP 2007, section 6.1).
  */
 type Durability = "commit" | "buffered";
 export const DURABILITIES: readonly Durability[] = ["commit", "buffered"];
 
 /**
- * Whom a read asks: `all` N replicas, as in the paper; or a `quorum` of R, and others only when an
- * answer is late or fails.
+ * The replicas that a read asks. With `all`, a read asks N replicas, as in the paper. With
+ * `quorum`, most reads ask only R replicas, and ask others when an answer is late or fails.
  */
 type ReadFanoutChoice = "all" | "quorum";
 export const READ_FANOUTS: readonly ReadFanoutChoice[] = ["all", "quorum"];
 
-/** May differ from start to start. */
+/** The settings that may differ from one start of a node to the next. */
 export interface TunableConfig {
   readonly r: number;
   readonly w: number;
@@ -49,61 +53,66 @@ export interface TunableConfig {
   readonly pw: number;
   readonly sloppy: boolean;
   readonly timeoutMs: number;
-  /** How long a replica may be silent before it is passed over. */
+  /** How long a coordinator waits for a silent replica before it tries to ask another node too. */
   readonly patienceMs: number;
   readonly coordinator: CoordinatorChoice;
   readonly durability: Durability;
   readonly readFanout: ReadFanoutChoice;
   readonly readRepair: boolean;
-  /**
-   * Off: a sloppy quorum still takes writes with hints, but they are not delivered (for
-   * experiments).
-   */
+  /** If false, stand-ins still store hints but never deliver them. This is for experiments. */
   readonly hintedHandoff: boolean;
-  /** How often a node gossips with one peer; 0 turns gossip and failure detection off. */
+  /** The time between a node's rounds of gossip; 0 turns gossip and failure detection off. */
   readonly gossipIntervalMs: number;
-  /** Let the interval shrink while the view changes, and relax in calm. */
+  /** True if the gossip interval shrinks after a change, and grows while nothing changes. */
   readonly adaptiveGossip: boolean;
   readonly phiThreshold: number;
   readonly phiWindow: number;
-  /** Hints that a node holds for others; past it, it refuses and the next fallback is asked. */
+  /** The most hints that a node holds. A stand-in at the limit refuses, and the next is asked. */
   readonly hintsMax: number;
-  /** After this long a hint goes to the key's other owners instead of its target. */
+  /** The age at which a hint whose target is still down is delivered to another owner instead. */
   readonly hintTtlMs: number;
-  /** How often undelivered hints are looked at. */
+  /** The time between a node's attempts to deliver its hints. */
   readonly handoffIntervalMs: number;
-  /** How often a node compares trees with one co-owner; 0 turns anti-entropy off. */
+  /** The time between a node's anti-entropy exchanges, each with one peer; 0 turns them off. */
   readonly antiEntropyIntervalMs: number;
-  /** How often one owned range is read from the disk and held against its tree; 0 never. */
+  /**
+   * The time between scrubs, each of which checks one range on the disk against its Merkle tree.
+   * There is no scrub if this setting or `antiEntropyIntervalMs` is 0.
+   */
   readonly scrubIntervalMs: number;
   /**
-   * How old a tombstone must be to be reaped. No request may last longer, so a client that is still
-   * waiting for its write never finds the key's history gone.
+   * The age that a tombstone must reach before it is reaped. While reaping is on, no request may
+   * have a longer timeout, so a key's history is not reaped while a client waits for its write.
    */
   readonly tombstoneGraceMs: number;
-  /** How often a node looks at a page of its disk for tombstones; 0 turns reaping off. */
+  /** The time between a node's searches of its disk for tombstones; 0 turns reaping off. */
   readonly reapIntervalMs: number;
-  /** Keys repaired at once by one exchange. */
+  /** The most keys that one anti-entropy exchange repairs at once. */
   readonly antiEntropyKeysMax: number;
-  /** Background work waits while more than 1% of a minute's disk accesses take longer (section 6.5). */
+  /**
+   * A disk is busy while more than 1% of the last minute's accesses took longer than this time.
+   * Background work then waits or slows down (SOSP 2007, section 6.5).
+   */
   readonly storageSlowMs: number;
-  /** Hints under way from one holder to one target, and into one receiver from all holders. */
+  /** The most hints that a node sends to one target at once. */
   readonly handoffSendMax: number;
+  /** The most hints that a node receives at once, from all stand-ins together. */
   readonly handoffReceiveMax: number;
-  /** Ranges that a node takes over at once, and keys under way for each of them. */
+  /** The most ranges that a node copies from other nodes at once. */
   readonly transfersMax: number;
+  /** The most keys that the transfer of one range fetches at once. */
   readonly transferKeysMax: number;
-  /** Client requests that a node coordinates or forwards at once; past it, 503. */
+  /** The most requests of its own clients that a node serves at once. Further requests get 503. */
   readonly requestsMax: number;
-  /** Likewise while requests and repairs under way have so many bytes of values in memory. */
+  /** A node refuses requests while its open requests and repairs hold this many bytes or more. */
   readonly requestBytesMax: number;
-  /** A put that would leave more siblings is refused (409). */
+  /** A write is refused (409) if it would raise a key's number of siblings above this limit. */
   readonly siblingsMax: number;
-  /** From this many siblings on, `/status` warns. */
+  /** `/status` warns of keys that have at least this many siblings. */
   readonly siblingsWarn: number;
   /**
-   * A put after which a key has several siblings with more bytes than this together is refused, unless
-   * it reduces them.
+   * A write is refused if it would raise the total bytes of a key's siblings above this limit. A
+   * write that leaves only one version is exempt.
    */
   readonly siblingBytesMax: number;
 }
@@ -117,11 +126,11 @@ const PARTITIONS_MAX = 65_536;
 const TOKENS_PER_NODE_MAX = 1_024;
 export const KEY_BYTES_MAX = 1_024;
 export const VALUE_BYTES_MAX = 1_048_576;
-/** The names of clusters, nodes and zones. */
+/** The pattern that the names of clusters, nodes and zones must match. */
 export const NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 export const NAME_RULE = "1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit";
 
-/** But for `patienceMs`, which follows from `timeoutMs`. */
+/** The default of every setting except `patienceMs`, which defaults to `timeoutMs` / 4. */
 const DEFAULTS: Omit<ClusterConfig, "patienceMs"> = {
   cluster: "dynamo",
   n: 3,
@@ -172,8 +181,8 @@ export type SettingOf<T> = {
 }[keyof ClusterConfig];
 
 /**
- * The minimum and maximum of every number. R, W, PR and PW are also at most N. All are whole numbers
- * but `phiThreshold`, which must be above its minimum.
+ * The minimum and maximum of each numeric setting. R, W, PR and PW must also be at most N. All
+ * values are whole numbers, except `phiThreshold`, which must be strictly above its minimum.
  */
 export const CONFIG_BOUNDS: Readonly<Record<SettingOf<number>, readonly [number, number]>> = {
   n: [1, N_MAX],
@@ -208,7 +217,7 @@ export const CONFIG_BOUNDS: Readonly<Record<SettingOf<number>, readonly [number,
   phiThreshold: [0, 100],
 };
 
-/** The values of every setting that is a choice. */
+/** The allowed values of each setting that is a choice among names. */
 export const CONFIG_CHOICES: {
   readonly [name in Exclude<SettingOf<string>, "cluster">]: readonly ClusterConfig[name][];
 } = {
@@ -226,7 +235,10 @@ export class ConfigError extends Error {
   override name = "ConfigError";
 }
 
-/** The configuration with defaults filled in. Throws {@link ConfigError} naming field, value and what is allowed. */
+/**
+ * Fills in the defaults, and validates the configuration. Throws a {@link ConfigError} that names
+ * the invalid setting, its value and what is allowed.
+ */
 export function clusterConfig(given: Partial<ClusterConfig> = {}): ClusterConfig {
   const timeoutMs = given.timeoutMs ?? DEFAULTS.timeoutMs;
   const n = given.n ?? DEFAULTS.n;
@@ -265,18 +277,18 @@ function requireGrace({ tombstoneGraceMs, timeoutMs, reapIntervalMs }: ClusterCo
   );
 }
 
-/** The longest timeout that a request may ask for, ms. */
+/** Returns the longest timeout that a request may ask for, in ms. */
 export function timeoutMsMax({ tombstoneGraceMs, reapIntervalMs }: TunableConfig): number {
   return reapIntervalMs === 0 ? TIMEOUT_MS_MAX : Math.min(TIMEOUT_MS_MAX, tombstoneGraceMs);
 }
 
-/** The fields a node checks against what it has stored: starting with others is refused. */
+/** Returns the fixed settings. A node refuses to start if they differ from those it has stored. */
 export function fixedPart(config: ClusterConfig): FixedConfig {
   const { cluster, n, partitioning, partitions, tokensPerNode, mode } = config;
   return { cluster, n, partitioning, partitions, tokensPerNode, mode };
 }
 
-/** The settings that may differ from start to start. */
+/** Returns the settings that may differ from one start of a node to the next. */
 export function tunablePart(config: ClusterConfig): TunableConfig {
   const fixed = fixedPart(config);
   const tunables = Object.entries(config).filter(([name]) => !(name in fixed));

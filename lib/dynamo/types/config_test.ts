@@ -18,7 +18,7 @@ Deno.test("config: an invalid value is refused with its name", () => {
   assert.equal(clusterConfig({ timeoutMs: 1000 }).patienceMs, 250);
 });
 
-/** Users rely on these: a change belongs in CHANGELOG.md. */
+/** Users rely on the default settings, so any change of a default belongs in CHANGELOG.md. */
 Deno.test("config: the defaults", () => {
   assert.deepEqual(clusterConfig(), {
     cluster: "dynamo",

@@ -1,72 +1,75 @@
 /**
- * Why a request was not served. Errors are data: the same object reaches a client through REST, a
- * forwarding peer through JSON-RPC, and a checker in the simulator.
+ * The reasons why a request was not served. Errors are plain data, so the same object can reach a
+ * client through REST, a forwarding peer through JSON-RPC, and a checker in the simulator.
  */
 import type { RangeRegister } from "../ring/ring_state.ts";
 import type { Span } from "../ring/span.ts";
 import type { CausalContext } from "../versions/versions.ts";
 import type { NodeId } from "./ids.ts";
 
-/** Stable names; REST makes `type` URIs and status codes of them. */
+/** The stable names of errors. The REST API derives `type` URIs and status codes from them. */
 export type ErrorCode =
-  /** Malformed or out of range; nothing was done. */
+  /** The request is malformed or has a value out of range. Nothing was done. */
   | "invalid"
   /** Too few replicas answered in time. */
   | "quorum-not-met"
-  /** The node is at a bound and took nothing on. */
+  /** The node has reached a limit on its work, and did not accept the request. */
   | "overloaded"
   /** The node holds as many hints as it may: another stand-in must take the write. */
   | "hints-full"
-  /** The put would leave more siblings than allowed; reconcile first. */
+  /** The write would leave too many or too large siblings. The client must merge them first. */
   | "too-many-siblings"
   /** The key is new, and the node holds as many keys as it may. */
   | "too-many-keys"
-  /** The receiver is not in its own preference list for the key. */
+  /** The node does not own the key or range, has fenced the range, or knows another ring. */
   | "wrong-owner"
   /**
-   * A forward that arrived after its request's lifetime: it may be a copy, so it is not carried out. Or
-   * a record that was read so long ago that its key may have been deleted and forgotten since.
+   * A peer's request came too late to be carried out safely. There are three cases:
+   *
+   * - A forwarded write may be a duplicate of a write that the node has forgotten.
+   * - A record was read so long ago that its key may have been deleted and reaped since.
+   * - A transfer asks for a key that the node listed before its last restart.
    */
   | "too-late"
   /** The node could not read or write its disk. */
   | "storage-failed"
-  /** The node's record of the key is damaged: neither there nor absent, until it is repaired or written. */
+  /** The key's record is damaged, so its value is unknown until a repair or a new write. */
   | "record-damaged"
-  /** The node's disk may lack what it held of the key: it cannot answer reads of it yet. */
+  /** The node cannot serve the request yet, because its disk may lack data or be outdated. */
   | "recovering"
-  /** The key may have values on a disk that is missing: see `holdings.ts` and `doubts.ts`. */
+  /** The key's range is lost or in doubt, so the key may have values on a missing disk. */
   | "range-lost"
-  /** Views of the ring differ, or it has changed: try again when they agree. */
+  /** The request was made for another ring or membership than the one that the node knows. */
   | "ring-moved"
-  /** The change of the membership is not possible: the message says why. */
+  /** The requested change of the membership is not possible. The error's message says why. */
   | "act-refused"
-  /** A commit of a plan that this node never made or has forgotten. */
+  /** The node was asked to commit a membership plan that it never made or has forgotten. */
   | "unknown-plan"
-  /** The node, or the one that asked it, was removed from the cluster. */
+  /** The node that was asked, or the peer that asked it, was removed from the cluster. */
   | "removed"
-  /** The method is not one that peers or clients may call. */
+  /** The peer does not know the method that was called. */
   | "unknown-method";
 
 export interface DynamoError {
   readonly code: ErrorCode;
-  /** For a person: what was wrong and what is allowed. */
+  /** A text for people that says what was wrong and what is allowed. */
   readonly message: string;
   /**
-   * Writes: true when the write certainly left nothing behind and can never surface; false when it
-   * may exist on some replica. Reads have no effect to be unsure of: true.
+   * For a write, true if the write certainly left nothing behind and can never appear, and false if
+   * it may exist on some replica. For a read the field says nothing, because reads have no effect.
    */
   readonly definite: boolean;
-  /** Replies needed and got, for `quorum-not-met`. */
+  /** For `quorum-not-met`, the number of replies that were needed. `got` is how many counted. */
   readonly needed?: number;
   readonly got?: number;
-  /** Nodes that failed or stayed silent. */
+  /** The nodes that failed or stayed silent during the request. */
   readonly unreachable?: readonly NodeId[];
-  /** What to reconcile over, for `too-many-siblings`. */
+  /** For `too-many-siblings`, a context that covers all present siblings of the key. */
   readonly context?: CausalContext;
   /** The part of the ring that a listing cannot read. */
   readonly range?: Span;
   readonly ringVersion?: string;
-  /** The range registers that the sender of the request should know. */
+  /** The refusing node's register of the range, from which a lagging caller learns the owners. */
   readonly registers?: readonly RangeRegister[];
 }
 
@@ -74,13 +77,13 @@ export function refusal(code: ErrorCode, message: string): DynamoError {
   return { code, message, definite: true };
 }
 
-/** Errors that concern one node, so that another one may succeed. */
+/** The codes of errors that concern only the node that was asked, so another node may succeed. */
 const ERRORS_OF_ONE_NODE = ["overloaded", "not-ready", "wrong-owner", "removed", "storage-failed"];
 
 /**
- * Whether a client should ask another node after this error. The node may be on the smaller side of a
- * partition, or have forwarded the request to a node that died. Then another one can succeed, if the
- * request may be repeated.
+ * True if a client should ask another node after an error with this code. `quorum-not-met`
+ * qualifies only if the request may be repeated. The first node may be on the smaller side of a
+ * partition, or may have forwarded the request to a node that died.
  */
 export function mayServeElsewhere(mayRepeat: boolean, code: string): boolean {
   return ERRORS_OF_ONE_NODE.includes(code) || (mayRepeat && code === "quorum-not-met");

@@ -1,12 +1,14 @@
 /**
- * The interface between the protocol and its host: what a replica gets, and what it requests.
+ * The interface between the protocol and its host: the events that a replica receives, and the
+ * effects that it requests. All events and effects are plain JSON data.
  *
- * A host delivers {@link Event}s to `Replica.step` and carries out the {@link Effect}s that come
- * back. It decides nothing: `nodes/host/host.ts` does it over HTTP/2, Deno KV and the wall clock,
- * `lib/simulation` over a heap of virtual events. Everything here is JSON.
+ * A host delivers {@link Event}s to `Replica.step`, and carries out the {@link Effect}s that come
+ * back. Hosts make no protocol decisions. `nodes/host/host.ts` uses HTTP/2, Deno KV and the wall
+ * clock, and `lib/simulation` uses a queue of events in virtual time.
  *
- * Ids are integers chosen by the side that begins: the host for incoming requests, the
- * replica for calls, loads and stores. Each is answered at most once; late or unknown ids are ignored.
+ * The side that begins an operation chooses its integer id: the host for incoming requests, and the
+ * replica for calls, disk accesses and timers. Each id is answered at most once, and late or
+ * unknown ids are ignored.
  */
 import type { MembershipDocument } from "../membership/membership_state.ts";
 import type { Position } from "../ring/position.ts";
@@ -26,7 +28,7 @@ export type Reply = ClientReply | ListReply | PeerReply | AdminReply;
 // Events and effects ------------------------------------------------------------------------------
 
 export type Event =
-  /** The node runs: the first event of a boot. */
+  /** The node has started. `start` is the first event of every boot. */
   | { readonly kind: "start" }
   | { readonly kind: "client"; readonly id: number; readonly request: ClientRequest | ListRequest }
   | {
@@ -41,7 +43,10 @@ export type Event =
   | {
     readonly kind: "call-failed";
     readonly id: number;
-    /** True when the peer certainly never saw the call: only then may a write be sent elsewhere. */
+    /**
+     * True if the peer certainly never saw the call. Only then may a forwarded write whose call has
+     * failed be tried at another coordinator.
+     */
     readonly undelivered: boolean;
     readonly reason: string;
   }
@@ -49,34 +54,34 @@ export type Event =
     readonly kind: "loaded";
     readonly id: number;
     readonly record: StoredRecord | null;
-    /** There is no record, and the disk would refuse one: it is full, or at its limit of keys. */
+    /** True if the key has no record, and the disk is too full or has too many keys to add one. */
     readonly full?: true;
   }
-  /** `writes`: how many changes the disk has taken by now. */
+  /** A change of the disk is durable. `writes` is the disk's count of changes so far. */
   | { readonly kind: "stored"; readonly id: number; readonly writes?: number }
   | {
     readonly kind: "storage-failed";
     readonly id: number;
     readonly reason: string;
-    /** Loads: there is a record, but it is damaged. It must not be taken for an absent one. */
+    /** For a load: true if the record exists but is damaged. It must not be taken for absent. */
     readonly unreadable?: boolean;
-    /** Changes: the disk is full or read-only, and has certainly stored nothing of this one. */
+    /** For a change: true if the disk is full or read-only, and so certainly stored nothing. */
     readonly full?: true;
   }
-  /** A page of the keys whose record is to be handed to a node. */
+  /** Answers `scan-hints` with one page of the keys that have a hint for the target. */
   | { readonly kind: "hints-scanned"; readonly id: number; readonly places: readonly KeyPlace[] }
-  /** A page of records by position, then key; `next` is null when the range is done. */
+  /** Answers `scan` with a page of records in ring order. `next` is null after the last page. */
   | {
     readonly kind: "scanned";
     readonly id: number;
     readonly records: readonly StoredRecord[];
-    /** Keys whose record is damaged on the disk, while a cache still has it. */
+    /** The keys whose records are damaged on the disk, but intact in a cache. */
     readonly cached?: readonly string[];
-    /** Keys whose record is damaged and nowhere else on this node. */
+    /** The keys whose records are damaged on the disk, and are in no cache either. */
     readonly damaged?: readonly string[];
-    /** Where records are damaged so that their keys cannot be read either. */
+    /** The positions of records that are so damaged that even their keys cannot be read. */
     readonly keyless?: readonly Position[];
-    /** The disk would refuse the record of a new key. */
+    /** True if the disk would refuse the record of a new key. */
     readonly full?: true;
     readonly next: KeyPlace | null;
   }
@@ -88,10 +93,10 @@ export type Effect =
     readonly id: number;
     readonly to: NodeId;
     readonly request: PeerRequest;
-    /** After this long the replica no longer listens: the host may drop the call silently. */
+    /** The replica ignores replies after this time, so the host may then drop the call silently. */
     readonly timeoutMs: number;
   }
-  /** Answers the request of that id. */
+  /** Answers the request of a client, peer or operator that came with this `id`. */
   | { readonly kind: "respond"; readonly id: number; readonly reply: Reply }
   | {
     readonly kind: "load";
@@ -104,10 +109,10 @@ export type Effect =
     readonly id: number;
     readonly position: Position;
     readonly record: StoredRecord;
-    /** How the index of hints changes with it, in the same commit. */
+    /** The change to the index of hints, which must be in the same commit as the record. */
     readonly hints?: HintChange;
   }
-  /** Forgets the record; answered with `stored`. */
+  /** Deletes the key's record from the disk. The host answers with `stored`. */
   | {
     readonly kind: "remove";
     readonly id: number;
@@ -115,7 +120,10 @@ export type Effect =
     readonly position: Position;
     readonly hints?: HintChange;
   }
-  /** Records from `from` clockwise to, not including, `to`; equal or absent ends: to the end of the ring. */
+  /**
+   * Reads a page of the records from `from` clockwise up to, but not including, `to`. An absent end
+   * means position zero, and equal ends mean the whole ring. The host answers with `scanned`.
+   */
   | {
     readonly kind: "scan";
     readonly id: number;
@@ -123,32 +131,32 @@ export type Effect =
     readonly to?: Position;
     readonly after: KeyPlace | null;
     readonly limit: number;
-    /** Read the disk itself, past every cache: what it has lost or damaged is to be found. */
+    /** True if the scan should bypass the caches, so that it finds lost or damaged records. */
     readonly fromDisk?: true;
   }
   | {
     readonly kind: "scan-hints";
     readonly id: number;
     readonly target: NodeId;
-    /** Where the last page ended. */
+    /** The last key of the previous page of hints; null for the first page. */
     readonly after: KeyPlace | null;
     readonly limit: number;
   }
-  /** Remembers the membership durably, in place of what was remembered; answered with `stored`. */
+  /** Replaces the membership document on the disk. The host answers with `stored`. */
   | { readonly kind: "save"; readonly id: number; readonly document: MembershipDocument }
-  /** Saves what the disk records about itself; answered with `stored`. */
+  /** Saves the disk's incarnation and condition. The host answers with `stored`. */
   | { readonly kind: "save-disk-state"; readonly id: number; readonly state: DiskState }
-  /** At most one timer is set at a time: a new one replaces the old. */
+  /** Requests a `timer` event at the time `at`. A new timer replaces the replica's earlier one. */
   | { readonly kind: "timer"; readonly id: number; readonly at: Micros }
   | { readonly kind: "emit"; readonly observation: Observation };
 
-/** Takes the effects of a step, in order: an array, or a host that carries them out at once. */
+/** Receives a step's effects in order. A sink is an array, or a host that acts on them at once. */
 export interface EffectSink {
   push(effect: Effect): unknown;
-  /** False: nobody reads how each replica took part in a request, so observations leave it out. */
+  /** False if nobody reads the `replicas` of `request` observations, which are then left empty. */
   readonly isWatched?: boolean;
-  /** Is told of each request at its end, by a host that ties requests to its own clients. */
+  /** Called when a coordinated request ends, for a host that matches requests to its clients. */
   concluded?(request: RequestProgress): void;
-  /** Is told each time that a guard refuses something, by a host that counts that. */
+  /** Called each time that a guard refuses something, for a host that counts the refusals. */
   guarded?(name: Guard): void;
 }

@@ -1,175 +1,179 @@
 /**
- * A *guard* is a check that exists only to prevent a rare harm. Ordinary runs pass without it, so a
- * green test says nothing about a guard that had nothing to refuse. Each guard therefore passes its
- * verdict through `Outbox.guard`, and the simulator counts the runs in which it refused something.
+ * A *guard* is a check that exists only to prevent a rare harm. Ordinary runs pass without the
+ * check, so a passing test says nothing about a guard that had nothing to refuse. Each guard
+ * therefore passes its verdict through `Outbox.guard`, and the simulator counts the runs in which
+ * the guard refused something.
  *
- * A guard is named after what it finds. Its comment says what could happen without it.
+ * A guard is named after what it finds, and its comment states the harm that it prevents.
  */
 export const GUARDS = [
   // Versions and requests -------------------------------------------------------------------------
-  /** An actor whose last dots the disk may lack issues one of them again. */
+  /** Keeps an actor from issuing a dot twice when the disk may lack the actor's last dots. */
   "actor-retired",
-  /** The actor of a record that was given away covers writes that its client has not seen. */
+  /** Keeps a dropped record's actor from being reused by a write that has not seen all its dots. */
   "actor-unseen",
-  /** A late copy of a forwarded write is carried out a second time. */
+  /** Keeps a late duplicate of a forwarded write from being carried out a second time. */
   "forward-forgotten",
-  /** A second coordinator repeats a write that the first may have received. */
+  /** Keeps a second coordinator from repeating a write that the first may have received. */
   "forward-unsure",
-  /** A second coordinator repeats a write that a failing disk may have kept. */
+  /** Keeps a second coordinator from repeating a write that a failing disk may have kept. */
   "store-unsure",
-  /** An owner without room for a key makes the key look absent. */
+  /** Keeps an owner whose disk had no room for a key from making the key look absent. */
   "absent-but-full",
-  /** The empty disks of a lost range make a key look absent. */
+  /** Keeps the empty disks of a lost range from making a key look absent. */
   "absent-but-lost",
-  /** A record that was damaged on all owners looks absent. */
+  /** Keeps a key whose record was damaged on all owners from looking absent. */
   "absent-but-damaged",
-  /** A damaged record is replaced without the answer of the one owner that has a write. */
+  /** Keeps a damaged record from being replaced before every other owner has answered. */
   "rescue-incomplete",
-  /** A damaged record is replaced before the others have a write that counted this copy. */
+  /** Keeps a damaged record from being replaced while a write that counted it is in flight. */
   "rescue-during-put",
-  /** A range is handed over without a damaged record whose key is unreadable. */
+  /** Keeps a transfer from skipping a damaged record whose key is unreadable. */
   "key-unknown",
-  /** The search for such a key misses a copy that moves, and the record is given up. */
+  /** Keeps the search for a damaged record's key from missing a copy that is being moved. */
   "lookup-other-ring",
 
   // Hints, and copies on nodes that do not own them -----------------------------------------------
-  /** A hint ends although its target has refused the record. */
+  /** Keeps a hint from being removed when its target has refused the record. */
   "hint-unacknowledged",
-  /** A hint ends although the record has gained a write since it was sent. */
+  /** Keeps a hint from being removed when the record has gained a write since it was sent. */
   "hint-changed",
-  /** A copy is dropped before every owner has it. */
+  /** Keeps a non-owner from dropping its copy before every owner has the record. */
   "orphan-unconfirmed",
-  /** A copy is dropped with a write that it has gained since the owners confirmed it. */
+  /** Keeps a non-owner from dropping a copy that has changed since the owners confirmed it. */
   "orphan-changed",
-  /** A copy is dropped under a read that counts it, or while its range may be this node's again. */
+  /** Keeps a node from dropping a copy that a read still needs, or that it may own again. */
   "orphan-in-use",
 
   // Moving a range --------------------------------------------------------------------------------
-  /** The sender serves a range after the receiver's last copy. */
+  /** Keeps a range's sender from serving the range after the receiver's last copy. */
   "fenced",
-  /** The receiver's last copy misses a write that the sender was still storing. */
+  /** Keeps a receiver's last copy from missing a write that the sender is still storing. */
   "fence-during-write",
-  /** A quorum counts an owner and its successor, which leave one copy. */
+  /** Keeps a quorum from counting both an owner and its successor, who leave only one copy. */
   "slot-counted",
-  /** A read counts a former owner, which has missed writes or dropped its copy. */
+  /** Keeps a read from counting a former owner, which may lack writes or have dropped its copy. */
   "read-at-non-owner",
-  /** A listing counts a former owner, and leaves out the keys that this one has missed. */
+  /** Keeps a listing from counting a former owner, which may lack some of the range's keys. */
   "listed-at-non-owner",
-  /** A write counts a former owner, which no read asks. */
+  /** Keeps a write from counting a former owner, which later reads do not ask. */
   "write-at-non-owner",
-  /** A delete that has read first is committed by a node that has given the range up since. */
+  /** Keeps a node from committing a delete if it gave the range up during the delete's read. */
   "commit-at-non-owner",
-  /** A late request of a transfer acts on a later list of owners. */
+  /** Keeps a late request of a transfer from acting on a later list of owners. */
   "other-epoch",
-  /** A transfer takes its list of keys from one disk, and their records from an emptier one. */
+  /** Keeps a transfer from listing keys on one disk and fetching them from an emptier disk. */
   "source-restarted",
-  /** A receiver inherits a slot from a disk that lacks some of its writes. */
+  /** Keeps a receiver from inheriting a slot from a disk that lacks some of the slot's writes. */
   "source-untrusted",
-  /** An owner gives its data out, and goes on reaping, or writing with a removed node. */
+  /**
+   * Keeps an owner from supplying a transfer that it has not heard of. Such an owner might go on
+   * reaping the range's tombstones, or acknowledging writes together with a removed node.
+   */
   "source-unaware",
-  /** A register writer with another disk begins an epoch that it has begun before. */
+  /** Keeps a register writer whose disk was replaced from beginning the same epoch twice. */
   "writer-unsure",
-  /** The successor of a removed register writer begins an epoch that the removed one has begun. */
+  /** Keeps a removed register writer's successor from repeating an epoch of the removed node. */
   "writer-removed",
-  /** A quorum counts the copy of a removed node. */
+  /** Keeps a quorum from counting the copy of a removed node. */
   "answer-of-removed",
-  /** A removed node completes a write behind its successor's back, or spreads a deleted value. */
+  /** Keeps a removed node from completing a write unnoticed, or from spreading a deleted value. */
   "call-of-removed",
-  /** A member serves from the directory with which it was once removed. */
+  /** Keeps a member from serving from a data directory with which it was once removed. */
   "directory-removed",
-  /** Clients' requests keep the calls of a transfer from ever arriving in time. */
+  /** Keeps an overload of client requests from making every call of a transfer time out. */
   "transfer-starved",
 
   // Recovery --------------------------------------------------------------------------------------
-  /** An empty disk passes for the node's latest. */
+  /** Keeps an empty disk from being taken for the node's latest disk. */
   "disk-replaced",
-  /** A backup passes for the node's latest disk. */
+  /** Keeps a backup from being taken for the node's latest disk. */
   "disk-rolled-back",
-  /** The life of a backup overwrites the later one, which alone could have exposed it. */
+  /** Keeps a backup's life from replacing the later life by which peers can expose the backup. */
   "life-unconfirmed",
-  /** A peer's read trusts a disk that is unconfirmed or not yet refilled. */
+  /** Keeps a replica from answering a peer's read from an unconfirmed or unfilled disk. */
   "disk-untrusted",
-  /** A coordinator trusts its own disk while that is unconfirmed or not yet refilled. */
+  /** Keeps a coordinator from counting its own disk while the disk is unconfirmed or unfilled. */
   "own-disk-untrusted",
-  /** A listing trusts a disk that is unconfirmed or not yet refilled. */
+  /** Keeps a listing from counting a disk that is unconfirmed or not yet refilled. */
   "listed-disk-untrusted",
-  /** A read counts what a disk held before its refill, because the refill ended during the load. */
+  /** Keeps a read from counting a record that was loaded just before the disk's refill ended. */
   "read-before-refill",
-  /** A backup that reaches no peer answers a read with R = 1 that promises the latest write. */
+  /** Keeps an unconfirmed disk from answering an R = 1 read that promises the latest write. */
   "strict-read-alone",
-  /** A restarted node serves a range that it gave away while it ran on another disk. */
+  /** Keeps a restarted node from serving a range that it gave away while on another disk. */
   "ranges-unknown",
-  /** A refill ends without the one owner that has a write. */
+  /** Keeps a refill from ending before it has copied from every owner that may have a write. */
   "sources-left",
-  /** A refill copies from a backup that is about to be exposed, and does not count it as missing. */
+  /** Keeps a refill from copying from a restarted node before peers could expose it as a backup. */
   "source-unconfirmed",
-  /** A backup that is exposed late forgets the missing disk of a peer that has refilled from it. */
+  /** Keeps a node that turns out to run on a backup from forgetting its peers' missing disks. */
   "backup-copied",
-  /** A refill misses a write that its source is still storing, and that its lost disk had acknowledged. */
+  /** Keeps a refill from missing an acknowledged write that its source is still storing. */
   "source-storing",
-  /** Empty disks that copy from each other call the range complete. */
+  /** Keeps empty disks that copy a range from each other from calling the range complete. */
   "source-empty",
-  /** A node serves a range whose fence it has lost with its disk. */
+  /** Keeps a node from serving a range whose fence it has lost with its disk. */
   "fences-lost",
-  /** Refills succeed without a write that was on W missing disks, and nobody says so. */
+  /** Keeps the possible loss of a write on W missing disks from going unreported. */
   "disks-missing",
-  /** A returning disk undoes a delete without a context. */
+  /** Refuses a delete without a context in a range in doubt, as a returning disk could undo it. */
   "delete-in-doubt",
-  /** A doubt ends while the returned disk still has the only copy of a write. */
+  /** Keeps a doubt from ending while the returned disk still has the only copy of a write. */
   "not-handed-back",
-  /** A refilled backup passes for the missing disk, and ends the doubt. */
+  /** Keeps a refilled backup from being taken for the missing disk, which would end the doubt. */
   "not-the-missing-disk",
-  /** A missing disk with the only copy of a write becomes outdated. */
+  /** Holds the eras back, so that a missing disk with the only copy of a write stays usable. */
   "disk-may-return",
 
   // Reaping ---------------------------------------------------------------------------------------
-  /** A tombstone goes while a stand-in or former owner has the value. */
+  /** Keeps a tombstone from being reaped while a stand-in or former owner has the value. */
   "reap-other-copy",
-  /** A tombstone goes while an owner has the value. */
+  /** Keeps a tombstone from being reaped while an owner still has the deleted value. */
   "reap-owner-differs",
-  /** A tombstone goes while a record that could not be read has the value. */
+  /** Keeps a tombstone from being reaped while an unreadable record may have the value. */
   "reap-unread",
-  /** A tombstone goes while a transfer or a refill may still bring the value. */
+  /** Keeps a tombstone from being reaped while a transfer or a refill may still bring the value. */
   "reap-unsettled",
-  /** A tombstone goes, or an era begins, without a member that the asker does not know. */
+  /** Keeps a node from reaping, or raising the era, without a member that it has not heard of. */
   "reap-other-plan",
-  /** A tombstone goes while a message with the value would still be accepted. */
+  /** Keeps a tombstone from being reaped while a message with the value would still be accepted. */
   "reap-too-early",
-  /** A tombstone goes although the value has arrived somewhere since the ask step. */
+  /** Keeps a tombstone from being reaped if the value has reached a member since the ask step. */
   "reap-key-changed",
-  /** A tombstone goes while the value is on its way to a disk. */
+  /** Keeps a tombstone from being reaped while a member may be storing the value. */
   "reap-key-busy",
-  /** A tombstone goes although a member has restarted, and cannot say what has changed. */
+  /** Keeps a tombstone from being reaped if a member has lost its watch, as in a restart. */
   "reap-round-forgotten",
-  /** A drop takes a later tombstone, or the past of a later value, about which nobody was asked. */
+  /** Keeps the drop step of reaping from touching a record that has changed since the ask step. */
   "drop-of-changed",
-  /** Owners that drop a tombstone at different moments bring it back to each other. */
+  /** Keeps owners that drop a tombstone at different times from copying it back to each other. */
   "tombstone-dropped",
-  /** A member falls two eras behind, so its good disk is taken for a backup. */
+  /** Keeps a member from falling two eras behind, which would make its disk look outdated. */
   "era-unconfirmed",
-  /** A crash takes a member back to an era that it has confirmed to be over. */
+  /** Keeps a crash from taking a member back to an era that it has confirmed to be over. */
   "era-unsaved",
-  /** A late write, hint or repair brings a value back whose tombstone is gone. */
+  /** Keeps a late write, hint or repair from bringing back a value whose tombstone was reaped. */
   "copy-outdated",
-  /** A read, a repair or a transfer does the same with a value that it fetched eras ago. */
+  /** Keeps a read, repair or transfer from spreading a value that it fetched two eras ago. */
   "answer-outdated",
-  /** A backup from before a reaping brings deleted values back. */
+  /** Keeps a backup from before a reaping from bringing deleted values back. */
   "disk-outdated",
-  /** Such a backup gives its records out before a peer has exposed it. */
+  /** Keeps an outdated backup from giving its records out before a peer has exposed it. */
   "disk-withheld",
-  /** Such a backup catches up with the eras through late messages, or as a former member. */
+  /** Keeps an outdated backup or a former member from adopting eras that would hide its age. */
   "era-unchecked",
 
   // Restoring all disks ---------------------------------------------------------------------------
-  /** A restore begins without a member's snapshot, or with different ideas of the members. */
+  /** Keeps a restore from going on before all members have started and agree on the membership. */
   "snapshots-awaited",
-  /** Snapshots with another restore between them are merged as one backup. */
+  /** Keeps snapshots with another restore between them from being merged as one backup. */
   "snapshot-unfit",
-  /** A node serves before all snapshots have the new era, and so makes the others outdated. */
+  /** Keeps a node from serving before all snapshots have the new era, which would outdate them. */
   "restore-unsaved",
-  /** A node learns members or registers of the run that a restore has abandoned. */
+  /** Keeps a node from learning members or registers of the run that a restore has abandoned. */
   "other-timeline",
-  /** A disk of that run goes on serving. */
+  /** Keeps a disk that was left out of a restore from going on serving. */
   "disk-abandoned",
 ] as const;
 

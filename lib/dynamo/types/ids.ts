@@ -1,7 +1,7 @@
-/** The names and units that everything else is written in. This file imports nothing. */
+/** The basic ids and units of the protocol core. This file imports nothing. */
 export type NodeId = string;
 
-/** Integer microseconds since 1970; in a simulation, virtual ones. */
+/** A time in whole microseconds since 1970, or a duration. A simulation uses virtual time. */
 export type Micros = number;
 
 export const MICROS_PER_MS = 1_000;
@@ -9,16 +9,21 @@ export const MICROS_PER_MS = 1_000;
 /** A member and how to reach it. */
 export interface Member {
   readonly id: NodeId;
-  /** `http://host:port`, where REST and RPC are served. */
+  /** The address at which the member serves REST and RPC, as `http://host:port`. */
   readonly url: string;
   readonly weight: number;
   readonly zone?: string;
-  /** The id of its data directory; absent while it is not known. */
+  /** The id of the member's data directory; absent while the id is not known. */
   readonly dataId?: string;
 }
 
 /**
- * `leaving`: hands its ranges over, and serves them until then. `left`: has done so. `removed`: was
- * dead, and is ignored from then on, as it may hold data that was deleted and forgotten since.
+ * A node's status in the membership.
+ *
+ * - `member`: the node belongs to the cluster and is to stay.
+ * - `leaving`: the node is handing its ranges over, and serves each until it has moved.
+ * - `left`: the node has handed everything over.
+ * - `removed`: the node was declared dead. Members refuse it, because it may hold values whose
+ *   tombstones have been reaped since.
  */
 export type MemberStatus = "member" | "leaving" | "left" | "removed";

@@ -1,4 +1,4 @@
-/** What a cluster starts with. */
+/** The settings, members and ring with which a cluster is founded. */
 import type { RingState } from "../ring/ring_state.ts";
 import type { ClusterConfig } from "./config.ts";
 import type { Member } from "./ids.ts";

@@ -1,67 +1,77 @@
 /**
- * The core's inner sizes, bounds and periods. They are no settings: a process always has these values.
- * But a simulated run has a few dozen keys, and would never reach a second page or a full table. So the
- * fuzzer turns them down, as FoundationDB does with its knobs. No value may put data at risk.
+ * The core's internal sizes, limits and periods. Users cannot set them: a node process always has
+ * these values. A simulated run has only a few dozen keys, and would never reach a second page or a
+ * full table, so the fuzzer lowers the values, as FoundationDB does with its knobs. No value of a
+ * knob may put data at risk.
  */
 export const KNOBS = {
-  /** Records in a page of a scan: for the trees, for tombstones and for orphaned replicas. */
+  /** The most records in a page of the scans for Merkle trees, tombstones and orphaned copies. */
   pageRecords: 256,
-  /** Keys in one answer: for a transfer, a refill, anti-entropy, and a slice of a client's listing. */
+  /** The most records read for one answer in a transfer, a refill, anti-entropy or a listing. */
   pageKeys: 512,
   pageHints: 64,
-  /** With more bytes of values under way, background work begins nothing new. */
+  /**
+   * Once open conversations hold this many bytes of values, each transfer, exchange or run of hints
+   * keeps only one record in flight.
+   */
   backgroundBytesMax: 32 * 1_048_576,
-  /** Deadlines of conversations long over are swept out when their number has doubled, from here on. */
+  /**
+   * The deadlines of ended conversations are swept out when the number of all deadlines has doubled
+   * since the last sweep, and exceeds this minimum.
+   */
   deadlinesSweepMin: 1_024,
-  /** Forwarded writes that a node remembers at once. */
+  /** The most forwarded writes that a node remembers in order to recognise duplicates. */
   forwardsMax: 65_536,
-  /** Read repairs under way. Further ones wait for later reads, or for anti-entropy. */
+  /** The most read repairs in flight. Further repairs are left to later reads or anti-entropy. */
   readRepairsMax: 256,
-  /** Waiting changes of one key past which more are refused. */
+  /** The most changes that may wait for one key. Further changes are refused. */
   changesPerKeyMax: 1_024,
-  /** Number of works on records past which idle ones are dropped. */
+  /** Limits the idle entries that `LocalRecords` keeps for keys that were changed recently. */
   worksKept: 64,
-  /** Keys whose actors are remembered after their records were given away. */
+  /** The most keys whose actor a node remembers after it has dropped the key's record. */
   formerActorsMax: 10_000,
-  /** Damaged records that are remembered for another try; a read finds those beyond. */
+  /** The most damaged records that are remembered for repair. Later reads find the others again. */
   damagedMax: 1_000,
   /**
-   * Children of each inner node of a Merkle tree: 2, 4, 8 or 16. All nodes of a cluster must have the
-   * same value, because they compare their trees by the positions of the hashes.
+   * The number of children of an inner node of a Merkle tree: 2, 4, 8 or 16. All members must use
+   * the same value, because they compare their trees by the positions of the hashes.
    */
   treeFanOut: 16,
-  /** Nodes of a Merkle tree that are asked for in one call. */
+  /** The most Merkle tree nodes whose children one `tree.children` call asks for. */
   treeNodesPerCall: 64,
   /**
-   * Neighbouring ranges whose roots are compared together first, where more than twice as many are
-   * shared: with 65,536 ranges that are equal, 256 hashes travel and not 65,536.
+   * The number of neighbouring ranges that anti-entropy first compares by one combined root, if two
+   * nodes share more than twice this many. For 65,536 equal ranges, only 256 hashes are sent.
    */
   groupRanges: 256,
-  /** Pages of the disk that reaping looks at in one go. */
+  /** The most pages of the disk that reaping reads in one search for tombstones. */
   reapPagesPerLook: 64,
-  /** With so many tombstones a round of reaping begins; a page may add some more. */
+  /** A round of reaping begins once this many keys are found, or the search for them ends. */
   reapRoundKeys: 256,
-  /** Rounds that wait for their era. */
+  /** Reaping stops searching for tombstones while this many rounds wait for their era. */
   reapRoundsMax: 64,
-  /** An era lasts so many request timeouts: only requests that are long over find it gone. */
+  /**
+   * A reaping node waits at least this many request timeouts before it raises the era again, so
+   * that the records of running requests do not expire.
+   */
   timeoutsPerEra: 2,
-  /** Keys that a member watches at once, for all who reap. A round that is larger never ends. */
+  /** The most keys that a member watches for reaping. It objects to a round that does not fit. */
   watchedMax: 131_072,
-  /** Keys are watched for so many request timeouts: several times as long as a round takes. */
+  /** A reaping watch expires after this many request timeouts, several times a round's length. */
   timeoutsWatched: 64,
-  /** With so many entries and dots a version's past is worth forgetting: see `reaping.ts`. */
+  /** Reaping shortens a value's clock once it has at least this many entries and extra dots. */
   pastMax: 32,
-  /** Peers that are told of a change of the membership directly; gossip reaches the others. */
+  /** The most peers that are told of a membership change directly. Gossip reaches the others. */
   toldMax: 64,
-  /** Ranges for which a node asks register writers at once. */
+  /** The most `range.advance` calls that a node's `RangeSender` has in flight. */
   advancesMax: 16,
-  /** How often moves are looked at while there are any. */
+  /** The time between a node's checks of its moving ranges, while such work is left. */
   moveTickMs: 50,
-  /** Peers that did not answer a boot check are asked again at this interval. */
+  /** The time between recovery's retries, such as of boot checks that got no answer. */
   recoveryTickMs: 250,
-  /** How often peers are asked about lost ranges and doubts. */
+  /** The time between a node's questions to its peers about lost ranges and doubts. */
   pollEveryMs: 1_000,
-  /** How often the write counts of peers are made durable. */
+  /** The least time between the periodic saves of the peers' counts of disk changes. */
   livesSavedEveryMs: 60_000,
 };
 

@@ -1,19 +1,19 @@
 /** A life identifies one start of a node on one disk. `recovery/lives.ts` compares lives. */
 import type { NodeId } from "./ids.ts";
 
-/** One start of a node over one data directory. */
+/** One start of a node on one data directory, as the node's peers remember it. */
 export interface Life {
   /** The id of the data directory. A backup has the same id; a replacement has another. */
   readonly dataId: string;
-  /** Orders the starts of a node. A start from a backup can repeat a number. */
+  /** A counter that orders the starts of a node. A start from a backup can repeat a number. */
   readonly incarnation: number;
-  /** Drawn at random at each start, to tell apart two starts with the same incarnation. */
+  /** A random number for each start, which tells apart two starts with the same incarnation. */
   readonly bootNumber: number;
   /** How many changes the disk had committed when the node reported this life. */
   readonly writes: number;
 }
 
-/** In place of the id of a data directory that nobody knows. */
+/** The placeholder for the id of a data directory that nobody knows. */
 export const UNKNOWN_DIRECTORY = "unknown";
 
 /**

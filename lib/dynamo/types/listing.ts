@@ -8,7 +8,7 @@ import type { NodeId } from "./ids.ts";
 export const PAGE_KEYS_DEFAULT = 1_000;
 export const PAGE_KEYS_MAX = 10_000;
 
-/** A client asks for one page: up to `limit` keys, from the position `start` on. */
+/** A client's request for one page of up to `limit` keys, from the position `start` on. */
 export interface ListRequest extends RequestOptions {
   readonly method: "list";
   readonly prefix: string;
@@ -18,42 +18,45 @@ export interface ListRequest extends RequestOptions {
 
 export interface ListReply {
   readonly status: "listed";
-  /** By position, then by key. */
+  /** The page's keys, sorted by position and then by key. */
   readonly keys: readonly string[];
-  /** Where the next page starts; null after the last one. */
+  /** The position at which the next page starts; null after the last page. */
   readonly next: Position | null;
-  /** They follow each other from the request's `start` to `next`. */
+  /** The page's slices, which cover the ring from the request's `start` to `next`, in order. */
   readonly slices: readonly ListedSlice[];
 }
 
 export interface ListedSlice extends Span {
   readonly answerers: readonly NodeId[];
-  /** Further keys may be on a disk that was not read. */
+  /** True if the slice may have further keys on a disk that was not read. */
   readonly isInDoubt: boolean;
 }
 
-/** Asks a replica for its keys in a span within one range. It may stop after `limit` of them. */
+/**
+ * Asks a replica for its keys in a span within one range. The replica may stop before the span's
+ * end, as it does when it has found more than `limit` keys.
+ */
 export interface SliceRequest extends Span {
   readonly method: "replica.list";
   readonly prefix: string;
   readonly limit: number;
-  /** The range's owners, as the sender knows them. Any other receiver is asked as a stand-in. */
+  /** The range's owners as the caller knows them. Any other node is asked as a stand-in. */
   readonly owners: readonly NodeId[];
 }
 
-/** A key and its versions, tombstones too. Each value is replaced by an empty one. */
+/** A key and its versions, including tombstones. Each value is replaced by an empty string. */
 export type KeyVersions = readonly [key: string, siblings: Siblings];
 
 export interface SliceReply {
   readonly status: "slice";
-  /** All that have the prefix and lie below `end`, and perhaps some beyond. */
+  /** All of the replica's keys with the prefix from `start` to `end`, and perhaps some beyond. */
   readonly entries: readonly KeyVersions[];
   readonly end: Span["end"];
-  /** How many records the replica has read for this. */
+  /** The number of records that the replica has read for this reply, with or without the prefix. */
   readonly examined: number;
   /** The nodes in the request's `owners` that the replica knows to be removed. */
   readonly removed: readonly NodeId[];
-  /** Its disk refuses new keys, so stand-ins may have some that it lacks. */
+  /** True if the replica's disk refuses new keys, so stand-ins may have keys that it lacks. */
   readonly isFull: boolean;
   readonly isInDoubt: boolean;
 }

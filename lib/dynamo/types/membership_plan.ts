@@ -1,18 +1,17 @@
-/** Changes of the membership, and the plans that show what one would move (SOSP 2007, section 4.9). */
+/** Membership changes, and plans that show what a change would move (SOSP 2007, section 4.9). */
 import type { Position } from "../ring/position.ts";
 import type { DiskCondition } from "./boot.ts";
 import type { Member, NodeId } from "./ids.ts";
 
-/** A change of the membership. */
 export type MembershipAct =
   | ({ readonly kind: "join" } & Newcomer)
   | { readonly kind: "leave"; readonly node: NodeId }
   /**
-   * The node is dead: its ranges are copied from the other owners. `force`: even if it is the last
-   * owner of some, which are then lost.
+   * Removes a dead node, whose ranges are then copied from the other owners. With `force`, the node
+   * is removed even if it is the last owner with a range's data, and that range is lost.
    */
   | { readonly kind: "remove"; readonly node: NodeId; readonly force?: true }
-  /** Another node takes the tokens of a dead one. */
+  /** Removes the dead node `node`, and gives its tokens to the newcomer. */
   | ({ readonly kind: "replace"; readonly node: NodeId } & Newcomer);
 
 /** A node that is to become a member, and its data directory. */
@@ -23,20 +22,19 @@ export interface Newcomer {
   readonly condition?: DiskCondition;
 }
 
-/** One owner of one range that is to change. */
+/** A planned change of one owner of one range. */
 export interface RangeMove {
   readonly range: number;
-  /** Where the range starts on the ring. */
   readonly start: Position;
   readonly from: NodeId | null;
   readonly to: NodeId | null;
-  /** The range's part of the ring, 0 … 1. */
+  /** The share of the ring that the range covers, in 0 … 1. */
   readonly share: number;
 }
 
 /**
- * A node's tokens, the ranges that it owns, and the sum of their shares of the ring. All shares
- * together are N.
+ * A node's number of tokens, its number of ranges, and the share of the ring that those ranges
+ * cover. The shares of all nodes add up to N if every range has N owners.
  */
 export interface NodeShare {
   readonly tokens: number;
@@ -49,8 +47,8 @@ export interface MembershipPlan {
   readonly act: MembershipAct;
   readonly moves: readonly RangeMove[];
   /**
-   * The cost of a forced removal: how many ranges have the node as their last owner, and their
-   * share of the ring.
+   * The cost of a forced removal: the number of ranges whose data no other owner has, and their
+   * share of the ring. Absent if no range would be lost.
    */
   readonly lost?: { readonly ranges: number; readonly share: number };
   readonly balance: {

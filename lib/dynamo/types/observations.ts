@@ -1,6 +1,6 @@
 /**
- * What a replica reports about itself, for `/events`, metrics, traces and the dashboard. Nothing in
- * the protocol depends on it.
+ * Observations are what a replica reports about itself, for `/events`, metrics, traces and the
+ * dashboard. No part of the protocol core reads them.
  */
 import type { DownCause } from "../gossip/down_cause.ts";
 import type { RecoveryCause } from "./boot.ts";
@@ -14,13 +14,13 @@ export type Observation =
     readonly key: string;
     readonly outcome: "ok" | "absent" | ErrorReply["error"]["code"];
     /**
-     * µs until the client was answered. The observation comes when no replica is waited for any
-     * more.
+     * The time until the client was answered, in µs. The observation itself is emitted later if the
+     * coordinator still waits for some replicas.
      */
     readonly tookUs: number;
     /** The request's R or W. With PR or PW, the coordinator may wait for more answers. */
     readonly needed: number;
-    /** All replicas, those that answered after the client was served too. */
+    /** All replicas that were asked, including those that answered after the client's reply. */
     readonly replicas: readonly ReplicaTrace[];
   }
   | { readonly type: "forward"; readonly key: string; readonly to: NodeId }
@@ -46,7 +46,7 @@ export type Observation =
     readonly type: "hint-delivered";
     readonly key: string;
     readonly for: NodeId;
-    /** The target itself, or after expiry another owner. */
+    /** The node that took the record: the hint's target, or another owner in its place. */
     readonly to: NodeId;
   }
   | {
@@ -57,33 +57,31 @@ export type Observation =
     readonly keysRepaired: number;
     readonly tookUs: Micros;
   }
-  /** A scrub has found leaves of a range's tree that do not agree with the disk. */
+  /** A scrub has found `wrong` leaves of a range's Merkle tree that disagree with the disk. */
   | { readonly type: "scrub"; readonly range: number; readonly wrong: number }
-  /**
-   * The disk was replaced or is an older copy: reads wait until the missing data was copied from
-   * peers.
-   */
+  /** A refill has begun, because this node's disk was replaced or rolled back. */
   | { readonly type: "recovering"; readonly cause: RecoveryCause }
-  /** The disk has all that the other owners hold. */
+  /** A refill has ended: this node has copied all its ranges from their other owners. */
   | { readonly type: "caught-up" }
-  /** An operator has accepted the loss of so many of this node's ranges. */
+  /** An operator has accepted the loss of data in this number of ranges. */
   | { readonly type: "loss-accepted"; readonly ranges: number }
   /**
-   * This node runs on a directory with which it was removed: it takes part in nothing, and has to be
-   * started with an empty one.
+   * This node runs on a data directory with which it was once removed. The node serves nothing, and
+   * must be started on an empty directory.
    */
   | { readonly type: "old-directory" }
   /**
-   * This node's disk is a backup from before the last reaping: it serves nothing from it any more.
-   * `refillable`: each of its ranges has another owner whose disk is complete, so the host may set the
-   * disk aside and start the node on an empty one. Otherwise a person has to choose.
+   * This node's disk is from before the last reaping, or was left out of a restore, so the node
+   * serves nothing. `refillable` is true if each of the node's ranges has another owner with a
+   * complete disk. The host may then set the disk aside and start on an empty one. Otherwise an
+   * operator must decide.
    */
   | { readonly type: "disk-outdated"; readonly refillable: boolean; readonly reason: string }
-  /** Every peer was asked once what it remembers of this node; `heard` have answered. */
+  /** Clients no longer wait for the roll call. `heard` lists the members that have answered. */
   | { readonly type: "boot-checked"; readonly heard: readonly NodeId[] }
   /** The node has heard of a change of a member's status. */
   | { readonly type: "member"; readonly member: NodeId; readonly memberStatus: MemberStatus }
-  /** This node holds all of a range that it takes over, and owns it from now on. */
+  /** This node has finished the transfer of a range, and has become one of the range's owners. */
   | {
     readonly type: "range-taken";
     readonly range: number;
@@ -91,17 +89,17 @@ export type Observation =
     readonly keys: number;
     readonly tookUs: Micros;
   }
-  /** This node, the range's register writer, has advanced its register. */
+  /** This node, as a range's register writer, has changed an owner of the range. */
   | {
     readonly type: "range-moved";
     readonly range: number;
     readonly from: NodeId | null;
     readonly to: NodeId | null;
   }
-  /** A tombstone that every member agreed on is dropped. */
+  /** This node has reaped the key's tombstone, with the agreement of every member. */
   | { readonly type: "reaped"; readonly key: string }
   /**
-   * A damaged record was replaced by what every other replica holds; `isLost`: none of them holds
-   * anything.
+   * A damaged record was replaced with a good copy. If no copy was found, `isLost` is true and the
+   * record was given up.
    */
   | { readonly type: "recovered"; readonly key: string; readonly isLost?: true };

@@ -1,9 +1,9 @@
 /**
- * What replicas ask of each other, and what they answer. A host carries these as they are: over HTTP
- * they are the parameters and the results of JSON-RPC calls.
+ * The requests that nodes send to each other, and their replies. Over HTTP, these messages are the
+ * parameters and results of JSON-RPC calls. The *caller* sends a request, and the *callee* answers.
  *
- * A new field must be optional, because nodes of earlier releases neither send nor read it. The type
- * check then asks for its guard in `nodes/rpc/message_guards.ts`.
+ * A new field must be optional, because nodes of earlier releases neither send nor read it. The
+ * type check then demands a validator for the field in `nodes/rpc/message_guards.ts`.
  */
 import type { CountsText } from "../gossip/counts.ts";
 import type { Digest, StateLine } from "../gossip/gossip_core.ts";
@@ -19,13 +19,14 @@ import type { Life, LifeStatus } from "./life.ts";
 import type { SliceReply, SliceRequest } from "./listing.ts";
 import type { Caveat, KeyDigest, KeyPlace } from "./records.ts";
 
-/**
- * What a peer asks of a replica. The names are the JSON-RPC methods; `peer_methods.ts` says what is
- * done for each.
- */
+/** A peer's request. `peer_methods.ts` says which part of the callee answers each `method`. */
 export type PeerRequest = Timed & Question;
 
-/** The sender's timeline; absent while it is 0. See `timelines.ts`. */
+/**
+ * The timeline of a message's sender: the era with which the last restore of all disks began. The
+ * field is absent if there was no restore. `Outbox` adds the field, and `recovery/timelines.ts`
+ * keeps a node from learning anything from an earlier timeline.
+ */
 export interface Timed {
   readonly timeline?: number;
 }
@@ -35,68 +36,101 @@ export type Question =
     readonly method: "replica.get";
     readonly key: string;
     /**
-     * Asked as a stand-in, which answers with what it keeps for others. Otherwise only an owner
-     * answers.
+     * True if the callee is asked as a stand-in, and so answers even if it does not own the key.
+     * Without `standIn` or `purpose`, only an owner that has not fenced the range answers.
      */
     readonly standIn?: true;
-    /** For a delete without a context: a node that knows of a doubt answers `range-lost`. */
+    /**
+     * True if the read is for a delete without a context. A callee that knows the key's range to be
+     * in doubt refuses with `range-lost`, because a returning disk could undo the delete.
+     */
     readonly forDelete?: true;
-    /** For repair: a recovering node answers too, with what it holds so far. */
+    /**
+     * Set by anti-entropy, transfers and the repair of damaged records, whose reads count for no
+     * quorum. The callee then answers even if it is no owner or its disk is not trusted, and
+     * includes versions that it has sent to peers but is still storing.
+     */
     readonly purpose?: "repair";
-    /** For a transfer: the `bootNumber` with which the key was listed. Another life refuses. */
+    /**
+     * For a transfer: the `bootNumber` of the `keys` reply that listed the key. A callee with
+     * another boot number refuses, because it may have restarted on a disk that lacks the key.
+     */
     readonly listedBy?: number;
   }
   | {
     readonly method: "replica.put";
     readonly key: string;
-    /** The sender's whole record, never one version alone: see `clock.ts`. */
+    /**
+     * All siblings that the caller has of the key. A single version is never sent alone, because
+     * its clock could cover a sibling that the callee has not seen (`versions/clock.ts`).
+     */
     readonly siblings: Siblings;
     readonly purpose: "replicate" | "repair" | "handoff";
-    /** Keep it for that node, which cannot be reached, and deliver it when it is back. */
+    /**
+     * The owner for which the callee stands in. With `hintFor`, any member may store the record,
+     * together with a hint for that owner. Without `hintFor`, the callee must be an owner that has
+     * not fenced the range.
+     */
     readonly hintFor?: NodeId;
-    /** May be acknowledged from memory: another replica commits before it acknowledges. */
+    /** True if the callee may acknowledge the record from memory, before its commit. */
     readonly buffered?: true;
     /**
-     * The sender's era before it read what it sends; absent while it is 0. A copy that is two eras
-     * old is refused: see `reaping.ts`.
+     * The caller's era when it began the work that read `siblings`; absent for era 0.
+     *
+     * Invariant: `era` is never later than the era in which the record was read, however late the
+     * record is sent. Reaping relies on this to let old copies expire (`repair/reaping.ts`).
+     *
+     * - If the callee is at most one era ahead of `era`, the record is recent enough to be stored.
+     * - If the callee is two or more eras ahead, it refuses with `too-late`, because the record may
+     *   hold a value whose tombstone has been reaped.
      */
     readonly era?: number;
   }
   | SliceRequest
   /**
-   * A round of gossip begins: the heartbeats and writes that the sender knows, in the order of the
-   * nodes' ids. The fingerprint is of all else that it knows of them.
+   * Begins a round of gossip. `counts` has the heartbeat and the count of disk changes of each node
+   * that the caller knows, in the order of their ids. `fingerprint` is a digest of the rest of
+   * those nodes' states. `membership` is the version of the caller's durable membership.
    */
   | {
     readonly method: "gossip.counts";
     readonly fingerprint: string;
     readonly counts: CountsText;
     readonly membership: string;
-    /** The sender's W, here and in boot checks; absent if that is 2 or less. See `doubts.ts`. */
+    /** The caller's configured W, which sets the threshold for doubts; absent if at most 2. */
     readonly w?: number;
   }
   /**
-   * Push-pull, first half: what the sender knows of whom, and which view of the membership it has.
-   * Answered with a reconciliation.
+   * Begins a round of push-pull gossip. `digest` says how recent the caller's state of each node
+   * is, and `membership` is the version of the caller's durable membership.
    */
   | { readonly method: "gossip"; readonly digest: Digest; readonly membership: string }
-  /** Push-pull, second half: the states that were wanted. */
+  /** Delivers the gossip states that the callee wanted, or an earlier life of the callee. */
   | { readonly method: "gossip.states"; readonly states: readonly StateLine[] }
   /**
-   * A node has started, and asks what the receiver remembers of it; the same message later tells
-   * that it has recovered. Answered with that, and the receiver's membership where it differs.
+   * A boot check asks which life the callee remembers of the caller, and where their views of the
+   * membership differ. Later boot checks spread doubts and, if gossip is off, lives and membership
+   * changes (`recovery/boot_checks.ts`).
    */
   | {
     readonly method: "boot.check";
     readonly life: Life;
     readonly status: LifeStatus;
     readonly membership: PartDigests;
-    /** The sender's era; absent while it is 0. See `disk_age.ts`. */
+    /**
+     * The caller's durable era; absent for era 0. If the caller is two or more eras ahead, the
+     * callee suspects its own disk of being an outdated backup (`recovery/disk_age.ts`).
+     */
     readonly era?: number;
     readonly doubts?: DoubtRecord;
+    /** The caller's configured W, which sets the threshold for doubts; absent if at most 2. */
     readonly w?: number;
   }
-  /** The sender waits for a restore. It sends the digest of its view, and its own entry. */
+  /**
+   * Asks how far the callee has come in the restore `name`, for which the caller waits. `digest`
+   * identifies the caller's view of the membership. `state` has the caller's own entry and its
+   * earlier restores, and all other entries only if the caller has left the cluster.
+   */
   | {
     readonly method: "restore.check";
     readonly name: string;
@@ -104,15 +138,20 @@ export type Question =
     readonly state: MembershipState;
   }
   /**
-   * News of the membership. With `parts`, the state is all that the sender knows in them, and is
-   * answered with what the receiver knows there.
+   * Delivers entries of the membership. Without `parts`, the callee merges them and answers
+   * `stored`. With `parts`, `state` is all that the caller knows in those parts of the membership,
+   * and the callee answers with its own entries there that the caller did not send.
    */
   | {
     readonly method: "membership";
     readonly state: MembershipState;
     readonly parts?: readonly number[];
   }
-  /** A receiver asks for the keys of a range that it takes over, page by page. */
+  /**
+   * Asks an owner for one page of a range's keys and digests, for a transfer or a refill. Like
+   * `range.fence` and `range.advance`, the request is refused with `ring-moved` unless the callee
+   * knows a range with exactly this `start`, `end` and `epoch`.
+   */
   | {
     readonly method: "range.keys";
     readonly start: Position;
@@ -120,16 +159,24 @@ export type Question =
     readonly epoch: number;
     readonly after: KeyPlace | null;
     /**
-     * The asker is an owner that recovers: another recovering owner answers with what it has so
-     * far.
+     * Set if the caller already owns the range and is copying it again. The callee then lists its
+     * keys even if its own disk is still being refilled, or two such owners would wait for each
+     * other. If `purpose` is absent, the caller must be the range's next receiver, and the callee's
+     * disk must be trusted for the range.
      */
     readonly purpose?: "recovery";
-    /** The `bootNumber` with which the earlier pages came. Another life refuses. */
+    /**
+     * The `bootNumber` of the earlier pages; absent for the first page. A callee with another boot
+     * number refuses, so that one disk supplies all pages and records of a pass.
+     */
     readonly listedBy?: number;
-    /** The missing disks that the asker makes up for. */
+    /**
+     * The range's missing disks that the caller knows of: its own earlier disks that it is
+     * refilling for, and those of removed owners. W missing disks put the range in doubt.
+     */
     readonly missing?: readonly MissingDisk[];
   }
-  /** A receiver asks the sender to fence the range; answered once the fence is durable. */
+  /** A receiver asks a range's sender to fence it. `stored` means that the fence is durable. */
   | {
     readonly method: "range.fence";
     readonly start: Position;
@@ -137,8 +184,13 @@ export type Question =
     readonly epoch: number;
   }
   /**
-   * To the range's register writer: the sender has given way to the receiver. With both null it
-   * lifts the fence of the node that asks.
+   * Asks the range's register writer to begin the next epoch. The `membership` reply has the new
+   * register, and is sent once that register is durable.
+   *
+   * - With `sender` and `receiver`, the receiver takes the sender's slot.
+   * - With only one of the two, that node is dropped from the owners or added to them.
+   * - With neither, the owners stay. The new epoch lifts the caller's fence, or settles whether a
+   *   leaving caller has become an owner.
    */
   | {
     readonly method: "range.advance";
@@ -148,25 +200,32 @@ export type Question =
     readonly sender: NodeId | null;
     readonly receiver: NodeId | null;
   }
-  /** A register writer's registers. Answered with `stored` once they are durable. */
+  /** A register writer sends its registers to an owner. `stored` means that they are durable. */
   | { readonly method: "range.confirm"; readonly state: MembershipState }
-  /** A former owner asks which of these records the receiver does not hold in the same state. */
+  /**
+   * Asks an owner which of the caller's records it does not hold with the same digest. A former
+   * owner or stand-in asks before it drops its copies. A node on a returned disk asks before it
+   * reports the disk as back.
+   */
   | { readonly method: "orphan.check"; readonly keys: readonly KeyDigest[] }
-  /** The sender has a damaged record at the position, and cannot read its key. Answered with `found`. */
+  /**
+   * Asks for the callee's keys at `position`, where the caller has a record with an unreadable key.
+   * A callee without such keys refuses if it has another `ringVersion`: a copy may be moving.
+   */
   | { readonly method: "key.lookup"; readonly position: Position; readonly ringVersion: string }
-  /** Anti-entropy: the roots of the ranges that both own. Answered with those that differ. */
+  /** Begins anti-entropy with the Merkle roots of the ranges that caller and callee both own. */
   | {
     readonly method: "tree.roots";
-    /** Where the ring is cut: see `Ring.grid`. On another one, the numbers mean other ranges. */
+    /** The caller's `Ring.grid`. A callee with another grid refuses: its range numbers differ. */
     readonly grid: string;
     readonly roots: readonly TreeNode[];
     /**
-     * Each root is that of so many neighbouring ranges together, as far as both own them: root 2 of
-     * 256 begins with range 512. Left out for 1.
+     * The number of neighbouring ranges that each root covers; absent for 1. With 256, root 2
+     * combines those of the ranges 512 to 767 that both nodes own.
      */
     readonly rangesEach?: number;
   }
-  /** The children of some nodes of a range's tree. */
+  /** Asks for the hashes of the children of `nodes`, which lie at `level` of a range's tree. */
   | {
     readonly method: "tree.children";
     readonly grid: string;
@@ -174,7 +233,7 @@ export type Question =
     readonly level: number;
     readonly nodes: readonly number[];
   }
-  /** The keys in some leaves of a range's tree, page by page. */
+  /** Asks for one page of the keys and digests in some leaves of a range's Merkle tree. */
   | {
     readonly method: "tree.keys";
     readonly grid: string;
@@ -183,8 +242,10 @@ export type Question =
     readonly after: KeyPlace | null;
   }
   /**
-   * Asks which of these tombstones must stay: an owner must hold exactly them, any other member
-   * nothing of their keys, and both must know the same membership. The receiver watches the others.
+   * The ask step of reaping (`repair/reaping.ts`). The callee objects to a key unless it holds
+   * exactly the given record as an owner, or nothing as another member. It then watches the keys to
+   * which it has not objected. If `plan` is not its own `Membership.planVersion`, the callee
+   * objects to all keys.
    */
   | {
     readonly method: "reap.ask";
@@ -192,8 +253,9 @@ export type Question =
     readonly keys: readonly KeyDigest[];
   }
   /**
-   * A new era begins. Asks what has changed of the keys of these rounds, as the receiver has named
-   * them, since it watches them. Owners mark the tombstones that have not.
+   * The mark step of reaping. The callee adopts `era`, and answers once that era is durable.
+   * `rounds` has the callee's own names for the rounds that are due, and may be empty. The callee
+   * objects to each key of those rounds that has changed, and marks the other tombstones.
    */
   | {
     readonly method: "reap.mark";
@@ -201,112 +263,146 @@ export type Question =
     readonly plan: string;
     readonly rounds: readonly string[];
   }
-  /** Every member agreed: drops the tombstones that are unchanged. */
+  /**
+   * The drop step of reaping, sent to the owners if no member has objected. For each record that
+   * still has the given digest, the callee deletes the tombstone or shortens the values' clocks.
+   */
   | { readonly method: "reap.drop"; readonly keys: readonly KeyDigest[] }
   | {
     readonly method: "forward";
-    /** `node.dataId/start/sequence`, unique for ever: a copy of it must not write twice. */
+    /**
+     * Identifies the request as `node.dataId/start/sequence`, where `start` combines the caller's
+     * incarnation and boot number.
+     *
+     * Invariant: during one boot, a callee carries out at most one write for each id
+     * (`KnownForwards`, which is kept only in memory). The ids of reads are not checked.
+     *
+     * - A write with a new id is admitted, and its id is remembered for twice its timeout.
+     * - A duplicate of a write that the callee remembers gets the same reply as the original.
+     * - A write whose id the callee may have let expire is refused with `too-late`.
+     */
     readonly requestId: string;
     readonly request: ClientRequest;
+    /** The caller's `Ring.version`. Traces show it, and the callee does not read it. */
     readonly ringVersion: string;
   };
 
 export type PeerMethod = PeerRequest["method"];
 
-/** The request of that method. */
+/** The type of the peer request with the method `M`. */
 export type RequestOf<M extends PeerMethod> = PeerRequest & { readonly method: M };
 
 export type RoundAnswer = readonly [round: string, refused: readonly string[]];
 
-/** What a replica answers a peer. */
+/** A node's reply to a peer's request. */
 export type PeerReply =
   | {
     readonly status: "record";
     readonly siblings: Siblings;
-    /** Releases fix this name on the wire. It has nothing to do with ranges in doubt. */
+    /**
+     * The reason why the lack of a value in `siblings` does not prove that the key is absent. The
+     * name `doubt` is fixed by earlier releases, and has nothing to do with ranges in doubt.
+     */
     readonly doubt?: Caveat;
   }
   | { readonly status: "stored" }
   | SliceReply
-  /** The keys that a node holds at one position. */
+  /** Answers `key.lookup` with the keys that the callee holds at the position. */
   | { readonly status: "found"; readonly keys: readonly string[] }
   | {
     readonly status: "counts";
-    /** By how much this node's counts are ahead of the sender's; null if the fingerprints differ. */
-    readonly ahead: CountsText | null;
     /**
-     * The digests of this node's view of the membership. Absent if the sender has the same view.
+     * The callee's gossip counts minus the caller's. Null if the counts cannot be compared, as when
+     * the fingerprints differ. The caller then sends a `gossip` request with a full digest.
      */
+    readonly ahead: CountsText | null;
+    /** The digests of the callee's membership; absent if the views match or `ahead` is null. */
     readonly membership?: PartDigests;
   }
   | {
     readonly status: "gossip";
     readonly newer: readonly StateLine[];
     readonly wanted: readonly NodeId[];
-    /**
-     * The digests of this node's view of the membership. Absent if the sender has the same view.
-     */
+    /** The digests of the callee's membership; absent if the caller has the same view. */
     readonly membership?: PartDigests;
   }
   | {
     readonly status: "boot";
-    /** The last life of the asker that this node knows of. */
+    /**
+     * The caller's last life that the callee knows of; null if it knows none. The caller's present
+     * boot cannot expose a backup, so the callee reports the life before that boot if it can.
+     */
     readonly remembered: Life | null;
-    /** This node's own life. */
+    /** The callee's own life. */
     readonly life: Life;
     readonly lifeStatus: LifeStatus;
     readonly membership?: MembershipDifference;
-    /** What its own disk lacks: see `holdings.ts` and `trust.ts`. */
+    /** The starts of the callee's ranges that were never complete on its disk; absent if none. */
     readonly neverComplete?: readonly Position[];
+    /** True if the callee has not stored the cluster's era yet, so its era 0 means "unknown". */
     readonly blank?: true;
     readonly doubts?: DoubtRecord;
     readonly w?: number;
   }
   | {
     readonly status: "restore";
+    /**
+     * The callee's stage in the restore.
+     *
+     * - `empty`: the callee has an empty disk, and so no snapshot to contribute.
+     * - `waits`: the callee was started with the restore's name, and does not serve yet.
+     * - `serves`: the callee has finished this restore, or a later restore that has overtaken it.
+     */
     readonly stage: "empty" | "waits" | "serves";
     readonly dataId: string;
-    /** See `Boot`. */
+    /** When the callee's disk last ran before this start, in ms since 1970; absent if unknown. */
     readonly ranAtMs?: number;
     readonly digest: string;
-    /** Without its entries if the digests are equal. */
+    /** The callee's membership, without members, tokens and registers if the digests are equal. */
     readonly state: MembershipState;
   }
   | { readonly status: "membership"; readonly state: MembershipState }
+  /** Answers `orphan.check` with the keys whose records the callee cannot confirm. */
   | { readonly status: "missing"; readonly keys: readonly string[] }
   | {
     readonly status: "roots";
     readonly differing: readonly number[];
-    /** Ranges that this node does not own. */
+    /** The ranges in the `tree.roots` request that the callee does not own. */
     readonly unknown: readonly number[];
   }
-  /** For each node that was asked for the hashes of its children, empty where there is nothing below. */
+  /** Answers `tree.children` with the child hashes of each tree node; "" for an empty subtree. */
   | { readonly status: "tree"; readonly children: readonly (readonly TreeHash[])[] }
   | {
     readonly status: "keys";
     readonly keys: readonly KeyDigest[];
     readonly next: KeyPlace | null;
-    /** For `range.keys`: the range was never complete on this disk. */
+    /**
+     * For `range.keys`: true if the range was never complete on the callee's disk. A copy from such
+     * a disk does not make the range complete on the caller's disk.
+     */
     readonly incomplete?: true;
-    /** For `range.keys`: the life that lists. The next one may have another disk, without these keys. */
+    /** For `range.keys`: the callee's boot number, which the caller sends back as `listedBy`. */
     readonly bootNumber?: number;
-    /** For `range.keys`: the missing disks that this one has yet to make up for. */
+    /** For `range.keys`: the missing disks because of which the callee is copying the range. */
     readonly missing?: readonly MissingDisk[];
   }
   | {
     readonly status: "reap";
-    /** The era that this node has reached, durably if a new one was told. */
+    /**
+     * For `reap.ask`, the callee's present era. For `reap.mark`, the request's era, which the
+     * callee has made durable before it answers a peer.
+     */
     readonly era: number;
     /**
-     * For each round that this node watches: the round's name on this node, and the keys whose
-     * tombstones must stay.
+     * For each round, the callee's name for the round and the keys to which the callee objects. A
+     * round that the callee has forgotten is left out, which counts as objecting to all its keys.
      */
     readonly rounds: readonly RoundAnswer[];
   }
   | { readonly status: "forwarded"; readonly reply: ClientReply }
   | ErrorReply;
 
-/** Whether an exchange of views can begin with the reply. Only those name their timeline. */
+/** True if the reply can begin an exchange of membership views, and so carries a timeline. */
 export function namesTimeline<R extends { readonly status: string }>(reply: R): reply is R & Timed {
   return reply.status === "boot" || reply.status === "counts" || reply.status === "gossip";
 }

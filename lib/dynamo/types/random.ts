@@ -1,22 +1,22 @@
 import { digest64 } from "../util/digest.ts";
 
 /**
- * The randomness the core is given. It has none of its own: a run is repeated by
- * handing every replica a generator in the same state (`lib/random/seeded.ts`).
+ * The core's only source of randomness. A run can be repeated by giving every replica a generator
+ * in the same state (`lib/random/seeded.ts`).
  */
 export interface Random {
-  /** The next 32 uniform bits, as an integer in 0 … 2^32 - 1. */
+  /** Returns the next 32 uniform bits, as an integer in 0 … 2^32 - 1. */
   uint32(): number;
-  /** An independent copy in the same state: what a fork of a simulation needs. */
+  /** Returns an independent generator in the same state, for a fork of a simulation. */
   clone(): Random;
 }
 
-/** A generator whose numbers follow from the text alone: equal on every node, and at every time. */
+/** Returns a generator that is seeded by the text alone, so every node draws the same numbers. */
 export function randomFrom(text: string, drawn: number = 0): Random {
   return { uint32: () => digest64(text, drawn++).high, clone: () => randomFrom(text, drawn) };
 }
 
-/** A uniform integer in 0 … bound - 1, without modulo bias. `bound` is an integer in 1 … 2^32. */
+/** Returns a uniform integer in 0 … bound - 1, without modulo bias. `bound` is in 1 … 2^32. */
 export function below(random: Random, bound: number): number {
   const limit = 2 ** 32 - (2 ** 32 % bound);
   let drawn = random.uint32();
@@ -24,14 +24,14 @@ export function below(random: Random, bound: number): number {
   return drawn % bound;
 }
 
-/** A uniform element of a list that is not empty. */
+/** Returns a uniformly random element of the list. Throws if the list is empty. */
 export function pick<T>(random: Random, items: readonly T[]): T {
   const item = items[below(random, items.length)];
   if (item === undefined) throw new Error("Cannot pick from a list without elements");
   return item;
 }
 
-/** The list in a uniformly random order (Fisher and Yates), as a new array. */
+/** Returns a new array with the items in a uniformly random order (Fisher and Yates). */
 export function shuffled<T>(random: Random, items: readonly T[]): T[] {
   const result = [...items];
   for (let last = result.length - 1; last > 0; last--) {

@@ -9,7 +9,7 @@ Deno.test("randomness: `below` reaches every value in its range, and shuffles ar
   assert.deepEqual(shuffled(random, [1, 2, 3, 4]).toSorted(), [1, 2, 3, 4]);
 });
 
-/** Gives these numbers in turn, then zeros. */
+/** Returns a generator that draws the given numbers in order, and then zeros. */
 function giving(...numbers: number[]): Random {
   const random = { uint32: () => numbers.shift() ?? 0, clone: () => random };
   return random;
@@ -17,7 +17,7 @@ function giving(...numbers: number[]): Random {
 
 Deno.test("randomness: what would favour the lowest values is drawn again", () => {
   const highest = 2 ** 32 - 1;
-  // 2^32 is 4 more than a multiple of 7.
+  // 2^32 is 4 more than a multiple of 7, so `below` must reject the 4 highest numbers.
   assert.equal(below(giving(highest, highest - 3, 12), 7), 5);
   assert.equal(below(giving(highest - 4, 12), 7), 6);
 });

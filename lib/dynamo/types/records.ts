@@ -1,32 +1,35 @@
-/** What a node keeps on its disk for a key, and how keys are named in pages and in trees. */
+/** What a node stores for a key, and how keys are named in pages and in Merkle trees. */
 import type { TreeHash } from "../repair/merkle.ts";
 import type { Position } from "../ring/position.ts";
 import type { Actor } from "../versions/clock.ts";
 import type { Siblings } from "../versions/versions.ts";
 import type { Micros, NodeId } from "./ids.ts";
 
-/** What a node keeps of a key: one record, replicated siblings and what is local to this node. */
+/** What a node stores for one key: the replicated siblings, and some data local to the node. */
 export interface StoredRecord {
   readonly key: string;
   readonly siblings: Siblings;
   /**
-   * The actor under which this node issues dots for the key. Local, never replicated: where it is
-   * missing, or of an earlier boot, the next coordinated write draws a new one, so no dot is ever issued
-   * twice.
+   * The actor under which this node issues dots for the key. The actor is never replicated. If it
+   * is missing, retired or from an earlier boot, the disk may not know all its dots, so the next
+   * write chooses an actor anew (`VersionChanges.actorFor`). That way no dot is issued twice.
    */
   readonly actor?: Actor;
-  /** Nodes to which this record must be delivered. Local as well. */
+  /** The record's hints, one for each node to which this node must deliver it. Never replicated. */
   readonly hintFor?: readonly Hint[];
   /**
-   * The record was damaged, and no other owner had a copy. This mark takes its place and has no siblings.
-   * Any version of the key replaces it.
+   * True if this record only marks a loss: the key's record was damaged, and no other owner had a
+   * copy. A mark has no siblings, and any version of the key replaces it.
    */
   readonly isLost?: true;
 }
 
 /**
- * Why a node's lack of a value does not show that the key is absent: its range is `lost`, its record was
- * `damaged` and given up, or the node has no record and is so `full` that it may have refused one.
+ * The reason why a node's lack of a value does not prove that the key is absent.
+ *
+ * - `lost`: the key's range was never complete on the node's disk.
+ * - `damaged`: the node's record was damaged, and has been given up.
+ * - `full`: the node has no record, and its disk refuses new keys, so it may have refused this key.
  */
 export type Caveat = "lost" | "damaged" | "full";
 
@@ -36,7 +39,7 @@ export interface Hint {
   readonly since: Micros;
 }
 
-/** The targets of hints that a store adds or removes. */
+/** The nodes for which a store of a record adds or removes a hint. */
 export interface HintChange {
   readonly add?: readonly NodeId[];
   readonly remove?: readonly NodeId[];
@@ -48,5 +51,5 @@ export interface KeyPlace {
   readonly position: Position;
 }
 
-/** A key and the digest of what a replica holds of it. */
+/** A key, and the digest of the versions that a replica holds of the key. */
 export type KeyDigest = readonly [key: string, hash: TreeHash];
