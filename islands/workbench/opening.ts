@@ -4,6 +4,7 @@
  * when an edit leaves that table behind, and removes them.
  */
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
+import { figuresWhere } from "../../lib/experiments/figures/figures.ts";
 import { DELAY_PATH, specOf } from "./delay.ts";
 import { DISTRIBUTION, figuresOf } from "./plot_choice.ts";
 import { listOf, type Question, valuesAt, withField, withoutField } from "./question.ts";
@@ -31,7 +32,7 @@ export function hasOriginalSetup(question: Question): boolean {
  * other figures, such as the share of stale reads.
  */
 function plotsLatency(question: Question): boolean {
-  const latencies = [DISTRIBUTION, "mean", "sd", "p50", "p99", "p999"];
+  const latencies = [DISTRIBUTION, ...figuresWhere(({ kind }) => kind === "latency")];
   return figuresOf(question).every((figure) => latencies.includes(figure));
 }
 

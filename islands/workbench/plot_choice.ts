@@ -1,7 +1,7 @@
 /** Reads and edits the question's `plots` as two choices: the figures to plot, and the x axis. */
 import { labelOf, stepsOf } from "../../lib/experiments/questions/varied.ts";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
-import { FIGURES, isFigure, OPERATION_OF_FIGURE } from "../../lib/experiments/figures/figures.ts";
+import { FIGURES, isFigure } from "../../lib/experiments/figures/figures.ts";
 import { listed, shorten } from "../../lib/text/format.ts";
 import { listOf, plainPath, type Question, variedOf, without } from "./question.ts";
 
@@ -19,6 +19,8 @@ function plotsOf(question: Question): Question[] {
 }
 
 const figureOf = ({ x, y }: Question): string => x === DISTRIBUTION ? x : `${y}`;
+const isThroughput = (name: string): boolean =>
+  isFigure(name) && FIGURES[name].kind === "throughput";
 const endOf = (path: string): string => stepsOf(path).at(-1) as string;
 
 export function figuresOf(question: Question): string[] {
@@ -70,11 +72,10 @@ export function withFigures(question: Question, figures: readonly string[]): Que
     if (y === DISTRIBUTION) return original.plots;
     return [x === undefined || !fitsAxis(y, x) ? { y } : { x, y }];
   });
-  const isNew = (figure: string): boolean =>
-    figures.includes(figure) && !figuresOf(question).includes(figure);
+  const added = figures.filter((figure) => !figuresOf(question).includes(figure));
   // A new throughput plot shows all operations together. The throughput of one kind would mostly
   // reflect its share of the mix.
-  const operation = operationOf(question) || (isNew("throughput") ? "all" : "");
+  const operation = operationOf(question) || (added.some(isThroughput) ? "all" : "");
   return operation === ""
     ? { ...question, plots }
     : withOperation({ ...question, plots }, operation);
@@ -85,7 +86,7 @@ export function withFigures(question: Question, figures: readonly string[]): Que
  */
 function isPerOperation({ y }: Question): boolean {
   const name = `${y}`;
-  return !isFigure(name) || !(FIGURES[name].isClusterWide || name in OPERATION_OF_FIGURE);
+  return !isFigure(name) || FIGURES[name].scope === "each";
 }
 
 export function plotsPerOperation(question: Question): boolean {
@@ -142,7 +143,7 @@ export function withAxis(question: Question, x: string): Question {
       : { ...without(plot, "color", "facet", "xScale", "mark"), x }
   );
   const next = { ...question, plots };
-  return x === "throughput" && operationOf(next) === "" ? withOperation(next, "all") : next;
+  return isThroughput(x) && operationOf(next) === "" ? withOperation(next, "all") : next;
 }
 
 /**
@@ -169,7 +170,11 @@ export function withFittingPlots(question: Question, earlier: Question): Questio
   return { ...next, plots: plots.map((plot) => plot.x ? plot : without(plot, "xScale")) };
 }
 
-export function titleOf(figure: string): string {
+export function menuTitleOf(figure: string): string {
+  return isFigure(figure) && FIGURES[figure].menuTitle || titleOf(figure);
+}
+
+function titleOf(figure: string): string {
   if (isFigure(figure)) return FIGURES[figure].title;
   return figure === DISTRIBUTION ? "Distribution of latency" : figure;
 }

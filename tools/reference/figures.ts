@@ -1,14 +1,14 @@
 /** The table of the figures that a question can plot and check. */
-import {
-  type Figure,
-  FIGURE_NAMES,
-  FIGURES,
-  OPERATION_OF_FIGURE,
-} from "../../lib/experiments/figures/figures.ts";
-import { SUCCESS_ONLY_FIGURES } from "../../lib/experiments/questions/plots.ts";
+import { type Figure, FIGURE_NAMES, FIGURES } from "../../lib/experiments/figures/figures.ts";
 import { markdownTable } from "./markdown_table.ts";
 
 const COLUMNS = ["figure", "title and meaning", "measured for", "can be plotted against time"];
+const SCOPE_CELLS = {
+  each: "operations of each kind",
+  get: "gets",
+  put: "puts",
+  cluster: "the whole cluster",
+};
 const OVER_TIME_CELLS = { value: "yes", rate: "yes, per second", nothing: "no" };
 
 /** Returns a row for each figure, with the title and the description that reports print. */
@@ -17,14 +17,8 @@ export function figuresTable(): string {
 }
 
 function cellsOf(figure: Figure): string[] {
-  const { title, about, overTime } = FIGURES[figure];
+  const { title, about, scope, isOfSuccesses, overTime } = FIGURES[figure];
   const meaning = `**${title}:** ${about}`;
-  return [`\`${figure}\``, meaning, scopeOf(figure), OVER_TIME_CELLS[overTime]];
-}
-
-function scopeOf(figure: Figure): string {
-  if (FIGURES[figure].isClusterWide) return "the whole cluster";
-  const kind = OPERATION_OF_FIGURE[figure];
-  const operations = kind === undefined ? "operations of each kind" : `${kind}s`;
-  return SUCCESS_ONLY_FIGURES.includes(figure) ? `successful ${operations}` : operations;
+  const measuredFor = `${isOfSuccesses ? "successful " : ""}${SCOPE_CELLS[scope]}`;
+  return [`\`${figure}\``, meaning, measuredFor, OVER_TIME_CELLS[overTime]];
 }

@@ -10,9 +10,9 @@ import {
   DISTRIBUTION,
   figuresOf,
   fitsAxis,
+  menuTitleOf,
   operationOf,
   plotsPerOperation,
-  titleOf,
   withAxis,
   withFigures,
   withLogAxes,
@@ -27,7 +27,6 @@ interface Props {
 }
 
 const ENGINES = [["simulated", "Simulated"], ["live", "Real processes"]] as const;
-const PERCENTILES: Readonly<Record<string, string>> = { p99: "p99 latency", p999: "p99.9 latency" };
 const OPERATIONS = {
   "": "gets and puts apart",
   all: "all requests together",
@@ -156,9 +155,7 @@ export function PlotChoice({ editor }: Props): JSX.Element {
           {[DISTRIBUTION, ...FIGURE_NAMES].filter((each) =>
             each === figure || !figures.includes(each)
           )
-            .map((each) => (
-              <option key={each} value={each}>{PERCENTILES[each] ?? titleOf(each)}</option>
-            ))}
+            .map((each) => <option key={each} value={each}>{menuTitleOf(each)}</option>)}
         </select>
       ))}
       {axis !== null && (

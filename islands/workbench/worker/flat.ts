@@ -15,9 +15,7 @@ import {
   bandwidthHint,
   capacityHint,
   type Hint,
-  LOAD_FIGURES,
   type ParsedQuestion,
-  REPAIR_FIGURES,
   VALUES_PER_SECOND,
 } from "./hints.ts";
 
@@ -37,7 +35,6 @@ const WIDTH_MAX = 0.25;
 const NEEDS_CAPACITY = /^(nodes|workload\.(rate|clients|think|keys|pattern|skew|hot|acts|ycsb))/;
 const NEEDS_FAULT =
   /^workload\.failover|^config\.(sloppy|p[rw]$|timeout|patience|hint|handoff|antiEnt|gossip|phi|transfer)/;
-const FAULT_FIGURES: readonly Figure[] = ["served", "stale", "lost", "hints", ...REPAIR_FIGURES];
 
 type Pair = readonly [lower: Estimate, higher: Estimate];
 
@@ -103,15 +100,15 @@ function pairsOf(
 }
 
 function causeOf(parsed: ParsedQuestion, path: string): Hint | null {
-  const plotsTime = parsed.plots(...LOAD_FIGURES, ...REPAIR_FIGURES);
+  const plotsTime = parsed.plotsMovedBy("load") || parsed.plotsKind("repair");
   const isAboutSize = path === "workload.valueBytes" ||
-    path === "workload.keys" && parsed.plots(...REPAIR_FIGURES);
+    path === "workload.keys" && parsed.plotsKind("repair");
   if (plotsTime && isAboutSize) return bandwidthHint(parsed);
   if (plotsTime && path === "network.bytesPerSecond") return sizeHint(parsed);
-  if (NEEDS_CAPACITY.test(path) && parsed.plots(...LOAD_FIGURES)) return capacityHint(parsed);
-  if (path === "workload.rate" && parsed.plots("served")) return capacityHint(parsed);
+  if (NEEDS_CAPACITY.test(path) && parsed.plotsMovedBy("load")) return capacityHint(parsed);
+  if (path === "workload.rate" && parsed.plotsKind("availability")) return capacityHint(parsed);
   const needsFault = NEEDS_FAULT.test(path) ||
-    !parsed.plots(...LOAD_FIGURES) && parsed.plots(...FAULT_FIGURES);
+    !parsed.plotsMovedBy("load") && parsed.plotsMovedBy("faults");
   if (!needsFault || parsed.first.faults.length > 0) return null;
   return {
     text: "The question has no fault.",

@@ -2,7 +2,11 @@
  * Finds, before a run, the reasons why a question may not measure what it seems to ask. Each
  * becomes a *hint*, which here means advice for the user and has nothing to do with hinted handoff.
  */
-import type { Figure } from "../../../lib/experiments/figures/figures.ts";
+import {
+  type Figure,
+  type FigureKind,
+  figuresWhere,
+} from "../../../lib/experiments/figures/figures.ts";
 import type { Definition } from "../../../lib/experiments/questions/definition.ts";
 import { plottedFigures } from "../../../lib/experiments/questions/summary.ts";
 import type { Value } from "../../../lib/experiments/questions/varied.ts";
@@ -42,10 +46,16 @@ export class ParsedQuestion {
   plots(...figures: readonly Figure[]): boolean {
     return plottedFigures(this.definition.plots).some((figure) => figures.includes(figure));
   }
+
+  plotsKind(...kinds: readonly FigureKind[]): boolean {
+    return this.plots(...figuresWhere(({ kind }) => kinds.includes(kind)));
+  }
+
+  plotsMovedBy(cause: "load" | "faults"): boolean {
+    return this.plots(...figuresWhere(({ movedBy }) => movedBy === cause));
+  }
 }
 
-export const LOAD_FIGURES: readonly Figure[] = ["mean", "sd", "p50", "p99", "p999", "throughput"];
-export const REPAIR_FIGURES: readonly Figure[] = ["recoverMs", "convergeMs"];
 /**
  * A suggested bandwidth carries this many values a second: few enough for the value size to matter,
  * and enough for the usual loads.
@@ -58,7 +68,7 @@ const BYTES_PER_SECOND_MIN = 100_000;
 
 export function hintsOf(parsed: ParsedQuestion): Hint[] {
   const variesSize = parsed.varies("workload.valueBytes") &&
-    parsed.plots(...LOAD_FIGURES, ...REPAIR_FIGURES);
+    (parsed.plotsMovedBy("load") || parsed.plotsKind("repair"));
   const timesReplacement = parsed.plots("recoverMs") &&
     parsed.first.faults.some(({ kind }) => kind === "replace");
   const movesData = variesSize || timesReplacement;
@@ -107,7 +117,7 @@ function forwardHint(parsed: ParsedQuestion): Hint | null {
   const forwardsFar = ({ network, nodes, config, workload }: Scenario): boolean =>
     network.zones !== undefined && nodes.length > config.n && config.coordinator !== "fastest" &&
     workload.kind === "mix" && workload.routing !== "primaries";
-  if (!parsed.plots(...LOAD_FIGURES) || parsed.varies("config.coordinator")) return null;
+  if (!parsed.plotsMovedBy("load") || parsed.varies("config.coordinator")) return null;
   if (!parsed.scenarios.some(forwardsFar)) return null;
   return {
     text:
@@ -137,7 +147,7 @@ function deadNodeHint(parsed: ParsedQuestion): Hint | null {
   const { workload, faults } = parsed.first;
   if (workload.kind !== "mix" || workload.routing === "balancer" || workload.failover) return null;
   const stops = faults.some((each) => "node" in each && isStopped([each], each.node, each.atMs));
-  if (!stops || !parsed.plots("served", "throughput")) return null;
+  if (!stops || !parsed.plotsKind("availability", "throughput")) return null;
   if (parsed.varies("workload.routing", "workload.failover")) return null;
   return {
     text: "Clients also ask nodes that are down, and those requests fail with any N, R and W.",
@@ -163,19 +173,19 @@ function countHint(parsed: ParsedQuestion): Hint | null {
 }
 
 function loadHint(parsed: ParsedQuestion): Hint | null {
-  if (!parsed.plots(...LOAD_FIGURES)) return null;
+  if (!parsed.plotsMovedBy("load")) return null;
   const hasFixedRate = "rate" in parsed.first.workload && !parsed.varies("workload.rate");
   const unpaced = { label: "Let each client ask without a pause", set: { "workload.rate": [] } };
   if (hasFixedRate && parsed.varies("workload.clients")) {
     const text = "The clients share a fixed rate, so more of them make no more load.";
     return { text, remedy: unpaced };
   }
-  if (hasFixedRate && parsed.plots("throughput") && parsed.first.faults.length === 0) {
+  if (hasFixedRate && parsed.plotsKind("throughput") && parsed.first.faults.length === 0) {
     const text = "The clients send at a fixed rate, so the throughput cannot rise above that.";
     return { text, remedy: unpaced };
   }
   const variesLoad = parsed.varies("workload.rate", "workload.clients", "workload.skew") ||
-    parsed.varies("nodes") && parsed.plots("throughput");
+    parsed.varies("nodes") && parsed.plotsKind("throughput");
   return variesLoad ? capacityHint(parsed) : null;
 }
 

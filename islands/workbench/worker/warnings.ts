@@ -9,7 +9,7 @@ import {
   NEVER_BEGAN,
   OVER_TOO_SOON,
 } from "../../../lib/experiments/figures/fault_warnings.ts";
-import { FIGURE_NAMES, FIGURES } from "../../../lib/experiments/figures/figures.ts";
+import { figuresWhere } from "../../../lib/experiments/figures/figures.ts";
 import { NOT_TIMED } from "../../../lib/experiments/figures/timing.ts";
 import type { Value } from "../../../lib/experiments/questions/varied.ts";
 import type { Result } from "../../../lib/experiments/report/result.ts";
@@ -28,7 +28,7 @@ const LATER_MS = 60_000;
  * after the load.
  */
 export function withoutExpectedWarnings(result: Result, parsed: ParsedQuestion): Result {
-  if (parsed.plots(...FIGURE_NAMES.filter((name) => FIGURES[name].isClusterWide))) return result;
+  if (parsed.plots(...figuresWhere(({ scope }) => scope === "cluster"))) return result;
   const expected = parsed.first.faults.flatMap(({ kind }, i) => {
     const isWhole = parsed.scenarios
       .every(({ faults, durationMs }) =>

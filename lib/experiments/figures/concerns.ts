@@ -3,11 +3,11 @@
  * experiment has the matching concern, because they would be noise otherwise. For example, most
  * experiments have no fault, and need no warning that `recoverMs` is empty.
  */
-import { type Figure, FIGURES } from "./figures.ts";
+import { type Figure, FIGURES, isRepairTime } from "./figures.ts";
 
 /**
  * The results that warnings depend on. `requests` covers every figure that the clients measure,
- * such as latency. `lost of puts` is the figure `lost`, taken from the row of puts.
+ * such as latency. `lost of puts` is a figure of the kind `loss`, taken from the row of puts.
  */
 export type Concern = "requests" | "recoverMs" | "convergeMs" | "lost of puts";
 
@@ -16,7 +16,8 @@ export type Concern = "requests" | "recoverMs" | "convergeMs" | "lost of puts";
  * if the figure is taken from the row that combines gets, puts and deletes.
  */
 export function concernsOfFigure(figure: Figure, isOfAllOperations: boolean): Concern[] {
-  if (figure === "recoverMs" || figure === "convergeMs") return [figure];
-  if (figure === "lost") return isOfAllOperations ? [] : ["lost of puts"];
-  return FIGURES[figure].isClusterWide ? [] : ["requests"];
+  if (isRepairTime(figure)) return [figure];
+  const { kind, scope } = FIGURES[figure];
+  if (kind === "loss") return isOfAllOperations ? [] : ["lost of puts"];
+  return scope === "cluster" ? [] : ["requests"];
 }

@@ -2,8 +2,8 @@
  * Defines the *figures*: the numbers, such as `p99` or `served`, that are computed from a run of a
  * scenario. All experiments use them, on the simulator and on real processes.
  *
- * To add a figure, add an entry to `DEFINITIONS`. If it needs a count that `Sample` lacks, add the
- * count in `measured_run.ts`.
+ * To add a figure, add an entry to `DEFINITIONS`. Warnings, menus, reports and laws follow from its
+ * fields. If it needs a count that `Sample` lacks, add the count in `measured_run.ts`.
  */
 import { BEYOND_MIN } from "../report/estimates.ts";
 import {
@@ -14,16 +14,56 @@ import {
   RESOLUTION,
   RUNS_MIN,
 } from "./evidence.ts";
+import type { LagEffect } from "./lag.ts";
 import type { Sample } from "./measured_run.ts";
 
+/** What all figures of one kind have in common. */
+interface Traits {
+  /**
+   * `each`: gets, puts and deletes each have their own value. `get` or `put`: only that operation
+   * has a value. `cluster`: the value describes the whole cluster, and is the same in every row.
+   */
+  readonly scope: "each" | "get" | "put" | "cluster";
+  /**
+   * True if only successful operations count, so that failures can make the figure look better:
+   * when the slow requests fail, the mean latency falls. Its plot then warns of failed requests.
+   */
+  readonly isOfSuccesses: boolean;
+}
+
+const FIGURE_KINDS = {
+  /** A percentage of the operations, by whether they succeeded. */
+  availability: { scope: "each", isOfSuccesses: false },
+  /** A statistic of the time that successful operations took. */
+  latency: { scope: "each", isOfSuccesses: true },
+  /** An amount per second, which adds up over gets, puts and deletes. */
+  throughput: { scope: "each", isOfSuccesses: false },
+  /** A number of operations, summed over all runs. It gets no confidence interval. */
+  count: { scope: "each", isOfSuccesses: false },
+  /** A statistic of the versions that successful gets returned. */
+  consistency: { scope: "get", isOfSuccesses: true },
+  /** A measure of the acknowledged puts that are missing at the end of a run. */
+  loss: { scope: "put", isOfSuccesses: false },
+  /** A measure of what the nodes sent or stored, as the mean of the runs. */
+  work: { scope: "cluster", isOfSuccesses: false },
+  /** The duration of a repair, which depends on when the rounds of background work happen. */
+  repair: { scope: "cluster", isOfSuccesses: false },
+} satisfies Record<string, Traits>;
+
+export type FigureKind = keyof typeof FIGURE_KINDS;
+
 interface Definition {
+  readonly kind: FigureKind;
   /**
    * The title of the figure's plot. `label` is the label of its axis, and `about` explains its
-   * column in a table.
+   * column in a table. Reports take the unit from those two: begin both with "%" for a percentage,
+   * and end both with ", ms" for a latency.
    */
   readonly title: string;
   readonly label: string;
   readonly about: string;
+  /** The figure's name in a menu, if that is not its title. */
+  readonly menuTitle?: string;
   /** Computes the figure from a sample. Returns NaN if the sample lacks the data for it. */
   of(sample: Sample): number;
   /**
@@ -32,30 +72,34 @@ interface Definition {
    */
   readonly overTime: "value" | "rate" | "nothing";
   /**
-   * Returns the denominator of a figure that is a percentage, such as the number of gets for
-   * `stale`. Absent for other figures.
+   * What it usually takes to change the figure, which the workbench suggests if a curve is flat:
+   * more `load` than the nodes or links can take, `faults`, or only other `settings`.
    */
-  total?(sample: Sample): number;
+  readonly movedBy: "load" | "faults" | "settings";
+  /**
+   * How an overloaded machine distorts the figure on real processes; its checks then count as not
+   * checked. Null if the figure tests a guarantee, which a slow machine is no excuse for breaking.
+   */
+  readonly lagEffect: LagEffect | null;
+  /**
+   * Returns the denominator of a figure that is a percentage, such as the number of gets for
+   * `stale`. Null for other figures.
+   */
+  readonly total: ((sample: Sample) => number) | null;
   /**
    * Returns true if the sample has too few independent observations to trust the figure or its
-   * confidence interval. See `evidence.ts`.
+   * confidence interval. See `evidence.ts`. Null if the figure has no such rule of its own.
    */
-  isUnreliable?(sample: Sample): boolean;
+  readonly isUnreliable: ((sample: Sample) => boolean) | null;
   /**
    * Returns the percentage points by which one additional outage could move a figure that is a
-   * percentage.
+   * percentage. Only bad cases that come in bursts need it, and `outageChecks` then supplies it.
    */
   outage?(sample: Sample): number;
-  /**
-   * True if the figure is the duration of a repair, which depends on when the rounds of background
-   * work happen.
-   */
-  readonly dependsOnRounds?: true;
-  /**
-   * True if the figure describes the whole cluster, and so is the same for gets, puts and deletes.
-   */
-  readonly isClusterWide?: true;
 }
+
+/** The fields that all latencies share. */
+const LATENCY = { kind: "latency", overTime: "value", movedBy: "load", total: null } as const;
 
 function percentile(percent: number, title: string, label: string): Definition {
   const of: Definition["of"] = ({ tally }) => tally.latency.percentileMs(percent) ?? NaN;
@@ -65,15 +109,20 @@ function percentile(percent: number, title: string, label: string): Definition {
     return sample.tally.ok < operationsNeeded ||
       isRare(sample.evidence, ({ maxMs }) => maxMs >= ms);
   };
-  return { title, label, about: label, of, overTime: "value", isUnreliable };
+  const common = { ...LATENCY, title, label, about: label, of, isUnreliable };
+  return percent > 50
+    ? { ...common, lagEffect: "tails", menuTitle: `p${percent} latency` }
+    : { ...common, lagEffect: "times" };
 }
 
 /**
  * Defines a figure as the mean per run of a cluster-wide count. A count that differs between gets,
  * puts and deletes needs its own `of` function instead.
  */
-function meanOfRuns(count: keyof Sample["counts"]): Pick<Definition, "of"> & Partial<Definition> {
-  return { of: ({ counts }) => counts[count] / counts.runs, isClusterWide: true };
+function meanOfRuns(
+  count: keyof Sample["counts"],
+): Pick<Definition, "of" | "total" | "isUnreliable"> {
+  return { of: ({ counts }) => counts[count] / counts.runs, total: null, isUnreliable: null };
 }
 
 /**
@@ -137,6 +186,7 @@ function hasTimedTooFewRepairs({ counts, evidence }: Sample): boolean {
 
 const DEFINITIONS = {
   served: {
+    kind: "availability",
     title: "Operations served",
     label: "% served",
     about: "% of the operations that succeeded",
@@ -144,19 +194,23 @@ const DEFINITIONS = {
     total: ({ tally }) => tally.attempted,
     ...outageChecks(({ failed }) => failed > 0),
     overTime: "value",
+    movedBy: "faults",
+    lagEffect: "timeouts",
   },
   mean: {
+    ...LATENCY,
     title: "Mean latency",
     label: "mean, ms",
     about: "mean latency of the operations that succeeded, ms",
     of: ({ tally }) => tally.latency.meanMs ?? NaN,
     isUnreliable: dependsOnFewSlow(1 / 2),
-    overTime: "value",
+    lagEffect: "times",
   },
   p50: percentile(50, "Median latency", "median, ms"),
   p99: percentile(99, "Latency of the slowest 1%", "99th percentile, ms"),
   p999: percentile(99.9, "Latency of the slowest 0.1%", "99.9th percentile, ms"),
   stale: {
+    kind: "consistency",
     title: "Stale reads",
     label: "% of gets stale",
     about: "% of successful gets that missed a write acknowledged before they began",
@@ -164,8 +218,11 @@ const DEFINITIONS = {
     total: ({ counts }) => counts.reads,
     ...outageChecks(({ stale }) => stale > 0),
     overTime: "value",
+    movedBy: "faults",
+    lagEffect: "times",
   },
   lost: {
+    kind: "loss",
     title: "Acknowledged writes lost",
     label: "% of puts lost",
     about: "% of the copies of acknowledged puts that are missing after the faults have healed",
@@ -175,99 +232,151 @@ const DEFINITIONS = {
     // run with a loss counts as a single observation.
     isUnreliable: ({ counts }) => counts.runsAtRisk > 0 && counts.runsWithLoss < BEYOND_MIN,
     overTime: "nothing",
+    movedBy: "faults",
+    lagEffect: null,
   },
   operations: {
+    kind: "count",
     title: "Operations",
     label: "operations",
     about: "number of operations, of all runs together",
     of: ({ tally }) => tally.attempted,
+    total: null,
+    isUnreliable: null,
     overTime: "nothing",
+    movedBy: "settings",
+    lagEffect: "timeouts",
   },
   throughput: {
+    kind: "throughput",
     title: "Throughput",
     label: "operations a second",
     about: "successful operations of this kind a second",
     of: ({ counts }) => counts.completed / counts.seconds,
     isUnreliable: (sample) =>
       isSeldomDisturbed(sample) || isTooShortForQueues(sample) || dependsOnEdges(sample),
+    total: null,
     overTime: "value",
+    movedBy: "load",
+    lagEffect: "times",
   },
   siblings: {
+    kind: "consistency",
     title: "Siblings",
     label: "versions a get",
     about: "mean number of versions that a successful get returned; an absent key has none",
     of: ({ counts }) => counts.versions / counts.reads,
+    total: null,
+    isUnreliable: null,
     overTime: "value",
+    movedBy: "settings",
+    lagEffect: "times",
   },
   messages: {
+    kind: "work",
     title: "Messages between nodes",
     label: "messages",
     about: "requests and replies between nodes in one run, until the copies are equal",
     ...meanOfRuns("messages"),
     overTime: "rate",
+    movedBy: "settings",
+    lagEffect: "times",
   },
   bytes: {
+    kind: "work",
     title: "Traffic between nodes",
     label: "bytes",
     about: "the size of the messages between nodes in one run, until the copies are equal",
     ...meanOfRuns("bytes"),
     overTime: "rate",
+    movedBy: "settings",
+    lagEffect: "times",
   },
   repairBytes: {
+    kind: "work",
     title: "Traffic for repair",
     label: "bytes of repair",
     about:
       "the bytes between nodes that serve read repair, handoff, anti-entropy and the copying of ranges",
     ...meanOfRuns("repairBytes"),
     overTime: "rate",
+    movedBy: "settings",
+    lagEffect: "times",
   },
   hints: {
+    kind: "work",
     title: "Hints",
     label: "hints stored",
     about: "writes that stand-ins stored for other nodes in one run",
     ...meanOfRuns("hints"),
     overTime: "rate",
+    movedBy: "faults",
+    lagEffect: "timeouts",
   },
   busiest: {
+    kind: "work",
     title: "The busiest node",
     label: "times the mean work",
     about: "the messages and disk accesses of the busiest node, over the mean of the nodes",
     ...meanOfRuns("busiest"),
     overTime: "value",
+    movedBy: "settings",
+    lagEffect: "timeouts",
   },
   convergeMs: {
+    kind: "repair",
     title: "Until the copies are equal",
     label: "ms after the load",
     about:
       "from the end of load and faults until the copies are equal without reads; empty if they never are, or too soon to be timed on real processes",
     ...meanOfRuns("convergeMs"),
     isUnreliable: hasTimedTooFewRepairs,
-    dependsOnRounds: true,
     overTime: "nothing",
+    movedBy: "faults",
+    lagEffect: "times",
   },
   sd: {
+    ...LATENCY,
     title: "Standard deviation of latency",
     label: "standard deviation, ms",
     about: "standard deviation, ms",
     of: ({ tally }) => tally.latency.sdMs ?? NaN,
     isUnreliable: dependsOnFewSlow(1 / 8),
-    overTime: "value",
+    lagEffect: "times",
   },
   recoverMs: {
+    kind: "repair",
     title: "Time to recover",
     label: "recovery, ms",
     about:
       "from the end of the last fault, or the start of a change of members, until that change is complete, no hint is left, and every owner has the writes acknowledged by then, ms",
     ...meanOfRuns("recoverMs"),
     isUnreliable: hasTimedTooFewRepairs,
-    dependsOnRounds: true,
     overTime: "nothing",
+    movedBy: "faults",
+    lagEffect: "times",
   },
 } satisfies Record<string, Definition>;
 
 export type Figure = keyof typeof DEFINITIONS;
-export const FIGURES: Readonly<Record<Figure, Definition>> = DEFINITIONS;
-export const FIGURE_NAMES = Object.keys(FIGURES) as Figure[];
+export const FIGURE_NAMES = Object.keys(DEFINITIONS) as Figure[];
+/** Each figure's definition, together with the traits of its kind. */
+export const FIGURES = Object.fromEntries(
+  Object.entries(DEFINITIONS).map(([name, own]) => [name, { ...FIGURE_KINDS[own.kind], ...own }]),
+) as Readonly<Record<Figure, Definition & Traits>>;
+
+export function figuresWhere(test: (figure: Definition & Traits) => boolean): Figure[] {
+  return FIGURE_NAMES.filter((name) => test(FIGURES[name]));
+}
+
+/** The figures of the kind `repair`. Each has its own warnings, to which this type leads. */
+export type RepairTime = {
+  [name in Figure]: typeof DEFINITIONS[name]["kind"] extends "repair" ? name : never;
+}[Figure];
+
+export function isRepairTime(figure: Figure): figure is RepairTime {
+  return FIGURES[figure].kind === "repair";
+}
 
 /**
  * Returns the value of a figure for a sample. For a time interval of a run, a sum such as bytes is
@@ -282,9 +391,8 @@ export function isFigure(name: string): name is Figure {
   return Object.hasOwn(FIGURES, name);
 }
 
-/** Maps each figure that exists for only one kind of operation to that kind. */
-export const OPERATION_OF_FIGURE: Partial<Record<Figure, string>> = {
-  stale: "get",
-  siblings: "get",
-  lost: "put",
-};
+/** Returns the one kind of operation for which the figure exists, or null if it exists for all. */
+export function onlyOperationOf(figure: Figure): "get" | "put" | null {
+  const { scope } = FIGURES[figure];
+  return scope === "get" || scope === "put" ? scope : null;
+}

@@ -6,7 +6,14 @@ import { type Estimate, overRuns, shareOf, upperEnd } from "../../stats/interval
 import { type Cell, rounded, type Row } from "../experiment.ts";
 import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
 import { isRareAmongRuns, mayHaveMissedSlowRepairs } from "./evidence.ts";
-import { type Figure, FIGURE_NAMES, FIGURES, valueOf } from "./figures.ts";
+import {
+  type Figure,
+  FIGURE_NAMES,
+  type FigureKind,
+  FIGURES,
+  figuresWhere,
+  valueOf,
+} from "./figures.ts";
 import type { Kind, Sample } from "./measured_run.ts";
 
 class Pool {
@@ -78,7 +85,7 @@ class Pool {
   }
 
   /**
-   * Returns a table row with all figures. With several runs, each figure except `operations` also
+   * Returns a table row with all figures. With several runs, each figure except a count also
    * gets the ends of its confidence interval, such as `p99Low` and `p99High`.
    */
   row(): Row {
@@ -87,7 +94,7 @@ class Pool {
     const row = { ...figuresOf(this.sample, rare) } as Record<string, Cell>;
     if (this.runs.length < 2) return row;
     for (const name of FIGURE_NAMES) {
-      if (name === "operations") continue;
+      if (FIGURES[name].kind === "count") continue;
       const { low, high } = this.estimate(name);
       row[`${name}Low`] = roundedForTable(low);
       row[`${name}High`] = roundedForTable(high);
@@ -96,9 +103,9 @@ class Pool {
   }
 
   private hasTooFewRuns(figure: Figure): boolean {
-    const { isClusterWide, dependsOnRounds } = FIGURES[figure];
-    if (isClusterWide && isRareAmongRuns(this.valuesPerRun(figure))) return true;
-    if (!dependsOnRounds) return false;
+    const { kind, scope } = FIGURES[figure];
+    if (scope === "cluster" && isRareAmongRuns(this.valuesPerRun(figure))) return true;
+    if (kind !== "repair") return false;
     const { measured, high } = this.estimate(figure);
     return mayHaveMissedSlowRepairs(this.sample.evidence, this.runs.length, high - measured);
   }
@@ -130,13 +137,16 @@ export function figuresOf(sample: Sample, rare: readonly Figure[] = []): Row {
     (rare.includes(name) || FIGURES[name].isUnreliable?.(sample))
   );
   const whyEmpty = [...sample.whyEmpty];
-  if (sample.counts.seconds === 0) {
-    whyEmpty.push("throughput is empty because the load took no time");
-  }
+  const explain = (kind: FigureKind, reason: string): void => {
+    for (const name of figuresWhere((figure) => figure.kind === kind)) {
+      if (!Number.isFinite(valueOf(name, sample))) whyEmpty.push(`${name} is empty ${reason}`);
+    }
+  };
+  if (sample.counts.seconds === 0) explain("throughput", "because the load took no time");
   if (sample.tally.ok === 0) {
     whyEmpty.push("the latencies are empty because no operation succeeded");
   }
-  if (sample.counts.puts === 0) whyEmpty.push("lost is empty because no put was acknowledged");
+  if (sample.counts.puts === 0) explain("loss", "because no put was acknowledged");
   return {
     operations: sample.tally.attempted,
     ...Object.fromEntries(

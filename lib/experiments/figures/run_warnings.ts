@@ -8,6 +8,7 @@ import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { type History, type Operation, precedes } from "../../simulation/workload/history.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
 import type { Concern } from "./concerns.ts";
+import { figuresWhere } from "./figures.ts";
 import { GIVE_A_RATE, omissionWarnings } from "./exposure.ts";
 import { faultWarnings } from "./fault_warnings.ts";
 import type { MeasuredRun } from "./measured_run.ts";
@@ -93,6 +94,8 @@ function staleWarnings({ outcome: { history }, causality, stale }: MeasuredRun):
   ];
 }
 
+const LOSSES = figuresWhere(({ kind }) => kind === "loss");
+
 function hasFound({ checks }: ScenarioOutcome, checker: string): boolean {
   return checks.some(({ name, found }) => name === checker && found > 0);
 }
@@ -108,7 +111,7 @@ function modeWarnings({ outcome, stale }: MeasuredRun): string[] {
   if (mode === "dvv") return [];
   const figures: string[] = [];
   if (stale.size > 0) figures.push("stale");
-  if (hasFound(outcome, "no-lost-write")) figures.push("lost");
+  if (hasFound(outcome, "no-lost-write")) figures.push(...LOSSES);
   return figures.map((figure) =>
     `${figure} counts a value as missing even if ${mode} has replaced it with a newer one whose writer had not read it: to leave that out, set config.mode to dvv`
   );
@@ -119,12 +122,13 @@ function lostWarnings(
   concerns: readonly Concern[],
 ): string[] {
   const warnings: string[] = [];
+  const names = LOSSES.join(" and ");
   if (hasFound(outcome, "no-lost-write") && hasFound(outcome, "convergence")) {
-    warnings.push("the cluster never healed, so lost may count copies that another owner has");
+    warnings.push(`the cluster never healed, so ${names} may count copies that another owner has`);
   }
   if (concerns.includes("lost of puts") && !operations.some(({ kind }) => kind === "put")) {
     warnings.push(
-      'no put was measured, so only the row of all operations has lost: ask for the operation "all"',
+      `no put was measured, so only the row of all operations has ${names}: ask for the operation "all"`,
     );
   }
   return warnings;

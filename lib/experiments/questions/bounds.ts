@@ -7,8 +7,14 @@ import {
   type Row,
   type Series,
 } from "../experiment.ts";
-import { type Figure, FIGURE_NAMES } from "../figures/figures.ts";
-import { describeDistortingLag, type LagEffect } from "../figures/lag.ts";
+import {
+  type Figure,
+  FIGURE_NAMES,
+  FIGURES,
+  isRepairTime,
+  type RepairTime,
+} from "../figures/figures.ts";
+import { describeDistortingLag } from "../figures/lag.ts";
 import { saysRepairNeverEnded } from "../figures/timing.ts";
 import { gapsIn, hasTooFew, TOO_FEW_NOTE, WHY_EMPTY } from "../report/estimates.ts";
 import { columnNamed, OPERATION, type Point, type Value, type Varied } from "./varied.ts";
@@ -22,7 +28,7 @@ export interface Bound {
 }
 
 /** The text that a check shows instead of a time if the repair never ended. */
-const NEVER: Partial<Record<Figure, string>> = {
+const NEVER: Readonly<Record<RepairTime, string>> = {
   convergeMs: "never equal",
   recoverMs: "never recovered",
 };
@@ -90,8 +96,7 @@ export function checkOf(
     accepted: bounds.join(" and ") +
       (about.some((row) => hasTooFew(row, figure)) ? `; ${TOO_FEW_NOTE}` : ""),
   };
-  const never = NEVER[figure];
-  if (never !== undefined && values.length < about.length && outside.length === 0) {
+  if (isRepairTime(figure) && values.length < about.length && outside.length === 0) {
     // Rows saved by older releases give no reason for an empty time. In a simulated run, recognised
     // by having no series `lag`, the reason was always that the repair never ended.
     const isNever = (row: Row): boolean =>
@@ -99,7 +104,7 @@ export function checkOf(
         ? saysRepairNeverEnded(`${row[WHY_EMPTY]}`, figure)
         : series.lag === undefined;
     return about.some(isNever)
-      ? { ...check, passed: max === Number.MAX_VALUE, measured: never }
+      ? { ...check, passed: max === Number.MAX_VALUE, measured: NEVER[figure] }
       : { name: check.name, reason: "the time could not be measured" };
   }
   if (check.passed && gapsIn(about, figure) > 0) {
@@ -109,15 +114,8 @@ export function checkOf(
     };
   }
   const lags = series.lag?.filter(({ point }) => isAbout({ ...where, ...points[point as number] }));
-  const hasLagged = about.length > 0 &&
-    lagEffectsOn(bound).some((what) => describeDistortingLag(lags, what));
+  // A bound of no stale reads tests a guarantee. A slow machine is no excuse for breaking it.
+  const effect = figure === "stale" && max === 0 ? null : FIGURES[figure].lagEffect;
+  const hasLagged = about.length > 0 && effect !== null && describeDistortingLag(lags, effect);
   return hasLagged ? notCheckedForLag(check) : check;
-}
-
-function lagEffectsOn({ figure, max }: Bound): LagEffect[] {
-  // Any bound on lost writes, and a bound of no stale reads, test a guarantee. A slow machine is no
-  // excuse for breaking it.
-  if (figure === "lost" || (figure === "stale" && max === 0)) return [];
-  if (figure === "p99" || figure === "p999") return ["tails"];
-  return ["operations", "served", "hints", "busiest"].includes(figure) ? ["timeouts"] : ["times"];
 }

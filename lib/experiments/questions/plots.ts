@@ -4,13 +4,7 @@
  */
 import { Fields } from "../../config/fields.ts";
 import type { PlotSpec, Row } from "../experiment.ts";
-import {
-  type Figure,
-  FIGURE_NAMES,
-  FIGURES,
-  isFigure,
-  OPERATION_OF_FIGURE,
-} from "../figures/figures.ts";
+import { FIGURE_NAMES, FIGURES, isFigure, onlyOperationOf } from "../figures/figures.ts";
 import { ALL_KINDS, type Kind } from "../figures/measured_run.ts";
 import { columnNamed, combinations, labelOf, OPERATION, placeOf, type Varied } from "./varied.ts";
 
@@ -19,20 +13,6 @@ const PLOTS_MAX = 10;
  * An axis is logarithmic by default if its largest value is at least this multiple of its smallest.
  */
 const LOG_SPAN = 30;
-
-/**
- * The figures that are computed from successful operations only. Failures can make them look
- * better: when the slow requests fail, the mean latency falls.
- */
-export const SUCCESS_ONLY_FIGURES: readonly Figure[] = [
-  "mean",
-  "sd",
-  "p50",
-  "p99",
-  "p999",
-  "stale",
-  "siblings",
-];
 
 export interface OwnPlot extends PlotSpec {
   /**
@@ -80,7 +60,7 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     read(field, columns.filter((each) => each !== x))
   );
   const isByKind = [plot.has("x") && x, ...named].includes(OPERATION);
-  const isForAll = isFigure(y) && FIGURES[y].isClusterWide && !isByKind;
+  const isForAll = isFigure(y) && FIGURES[y].scope === "cluster" && !isByKind;
   const only = plot.has(OPERATION) || isForAll
     ? plot.oneOf(OPERATION, ALL_KINDS, "all")
     : undefined;
@@ -158,7 +138,7 @@ function qualifiersOf(
   varied: readonly Varied[],
 ): Pick<PlotSpec, "points" | "applies" | "placeOf" | "served"> {
   const figures = [x, y].filter(isFigure);
-  const kinds = figures.flatMap((name) => OPERATION_OF_FIGURE[name] ?? []);
+  const kinds = figures.flatMap((name) => onlyOperationOf(name) ?? []);
   const applies = ({ operation }: Row): boolean =>
     operation === "all" || kinds.every((kind) => kind === operation);
   const served: PlotSpec["served"] = (rows, series) => {
@@ -167,7 +147,7 @@ function qualifiersOf(
     return rows.filter((row) => applies(row) && (only === undefined || row.operation === only));
   };
   const coversOnlySuccesses = table === "distribution" ||
-    figures.some((name) => SUCCESS_ONLY_FIGURES.includes(name));
+    figures.some((name) => FIGURES[name].isOfSuccesses);
   return {
     points: combinations(varied),
     applies,

@@ -6,11 +6,11 @@ import { formatCount } from "../../text/format.ts";
 import { rounded, type Row, type Series, type SummaryPart } from "../experiment.ts";
 import { concernsOfFigure } from "../figures/concerns.ts";
 import { exposureSentence } from "../figures/exposure.ts";
-import { type Figure, FIGURES, isFigure, OPERATION_OF_FIGURE } from "../figures/figures.ts";
+import { type Figure, FIGURES, isFigure, onlyOperationOf } from "../figures/figures.ts";
 import { columnHead } from "../report/column_heads.ts";
 import { hasTooFew, legendOf, readable } from "../report/estimates.ts";
 import type { Definition } from "./definition.ts";
-import { type OwnPlot, SUCCESS_ONLY_FIGURES } from "./plots.ts";
+import type { OwnPlot } from "./plots.ts";
 import { labelOf, OPERATION, placeOf } from "./varied.ts";
 import { KINDS } from "../figures/measured_run.ts";
 
@@ -33,9 +33,12 @@ export function plottedFigures(plots: readonly OwnPlot[]): Figure[] {
 export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measured): Row[] {
   // Every row repeats the cluster-wide figures, so their plots add no rows if another plot already
   // selects some.
-  const ofKinds = plots.filter(({ y }) => !(isFigure(y) && FIGURES[y].isClusterWide));
-  const kinds = plottedFigures(plots).flatMap((name) => OPERATION_OF_FIGURE[name] ?? KINDS);
-  return [...rows.filter(({ operation }) => kinds.includes(`${operation}`)), ...series.all ?? []]
+  const ofKinds = plots.filter(({ y }) => !(isFigure(y) && FIGURES[y].scope === "cluster"));
+  const kinds = plottedFigures(plots).flatMap((name) => onlyOperationOf(name) ?? KINDS);
+  return [
+    ...rows.filter(({ operation }) => kinds.some((kind) => kind === operation)),
+    ...series.all ?? [],
+  ]
     .filter(({ operation }) =>
       (ofKinds.length > 0 ? ofKinds : plots).some(({ only }) =>
         only === operation || (only === undefined && operation !== "all")
@@ -44,7 +47,7 @@ export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measure
 }
 
 const hidesFailures = (name: Figure): boolean =>
-  SUCCESS_ONLY_FIGURES.includes(name) || name === "throughput";
+  FIGURES[name].isOfSuccesses || FIGURES[name].kind === "throughput";
 
 /**
  * Returns the row with the lowest share served, if any request failed and the plotted figures hide
@@ -84,7 +87,7 @@ export function summaryTable({ plots, varied }: Definition, measured: Measured):
  */
 export function answerSentence({ plots, varied }: Definition, measured: Measured): string {
   const figure = plottedFigures(plots)[0] as Figure;
-  const { title, label } = FIGURES[figure];
+  const { kind, title, label } = FIGURES[figure];
   const unit = unitSuffixOf(label);
   const valueOf = (row: Row): string => {
     const value = row[figure] as number;
@@ -112,12 +115,12 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
     .filter((row) => typeof row[figure] === "number");
   // The throughput of one kind of operation mostly reflects its share of the mix, so the total of
   // all kinds is given first.
-  const isSplit = figure === "throughput" && new Set(rows.map((row) => row.operation)).size > 1;
+  const isSplit = kind === "throughput" && new Set(rows.map((row) => row.operation)).size > 1;
   const totals = isSplit ? measured.series.all?.filter((row) => row[figure] !== null) ?? [] : [];
   const kinds = Map.groupBy(new Set([...totals, ...rows]), (row) => row.operation);
   const total = kinds.size > 1 ? "in all " : "";
   const ranges = [...kinds]
-    .map(([kind, own]) => `${kind === "all" ? total : `for ${kind}s `}${rangeOf(own)}`);
+    .map(([each, own]) => `${each === "all" ? total : `for ${each}s `}${rangeOf(own)}`);
   const worst = hidesFailures(figure) && leastServed(plots, plottedRows(plots, measured));
   const failures = worst ? ` ${failuresSentence(worst)}` : "";
   const exposure =

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { parseHTML } from "linkedom";
 import { ask } from "../../../tests/support/own_results.ts";
 import { experimentNamed } from "../catalogue/catalogue.ts";
+import { FIGURE_NAMES, FIGURES } from "../figures/figures.ts";
 import { readDefinition } from "../questions/definition.ts";
 import { TOO_FEW_NOTE } from "./estimates.ts";
 import { NARROW, plotSvg } from "./plot_svg.ts";
@@ -35,6 +36,16 @@ Deno.test("plots: figures of successes say where requests failed, and other plot
   const mixed = resultWith([{ ...rows[0], stale: 1 }, failedPut]);
   assert.doesNotMatch(plotSvg(specOf({ y: "stale" }), mixed), /<desc/);
   assert.match(wordsOf(plotSvg(specOf({ y: "p99" }), mixed)), /0% \(nodes=3, puts\).*1 not drawn/);
+});
+
+Deno.test("plots: the kind of a figure decides whether its plot warns of failed requests", () => {
+  for (const y of FIGURE_NAMES) {
+    const rows = [{ nodes: 3, operation: "get", [y]: 5, served: 35 }];
+    const totals = rows.map((row) => ({ ...row, operation: "all" }));
+    const svg = plotSvg(specOf({ y }), resultWith(rows, { series: { all: totals } }));
+    const hidesFailures = ["latency", "consistency"].includes(FIGURES[y].kind);
+    assert.equal(wordsOf(svg).includes("Served: 35%"), hidesFailures, y);
+  }
 });
 
 Deno.test("plots: two points at one place have their labels apart", () => {
