@@ -1,5 +1,5 @@
 /** Laws that also ask a modified question, and check how the two answers relate. */
-import { FIGURE_NAMES } from "../../lib/experiments/figures/figures.ts";
+import { FIGURE_NAMES, FIGURES, figuresWhere } from "../../lib/experiments/figures/figures.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { MixedWorkload } from "../../lib/simulation/workload/workload_plan.ts";
@@ -10,7 +10,7 @@ import { type Law, near } from "./law.ts";
 import { doubled, doubledLegs, longer } from "./specs.ts";
 
 const MICROSECOND_MS = 0.001;
-const LATENCIES: readonly string[] = ["mean", "sd", "p50", "p99", "p999"];
+const LATENCIES: readonly string[] = figuresWhere(({ kind }) => kind === "latency");
 /**
  * The relative tolerance for every figure. It is the precision with which `convergeMs` is measured.
  */
@@ -39,7 +39,7 @@ export const microsecond: Law = {
       // The added microsecond itself lowers a high throughput, so the time per operation is
       // compared instead.
       const of = (each: QuestionAnswer): number =>
-        name === "throughput"
+        FIGURES[name].kind === "throughput"
           ? 1_000 * clients / (figure(each, "all", name) || NaN)
           : figure(each, "all", name);
       return near(`all ${name}`, of(later), of(answer), PRECISION * of(answer) + ROUNDED_MS);

@@ -2,12 +2,19 @@
  * Laws that recompute figures from the clients' history, without the product's checkers and
  * tallies.
  */
+import { figuresWhere } from "../../lib/experiments/figures/figures.ts";
 import type { Operation } from "../../lib/simulation/workload/history.ts";
 import { figure } from "./answer.ts";
 import { type Claim, exactly, type Law, meanOf, near, percentileOf, sdOf } from "./law.ts";
 import { isServed, latencyMs, type Replay, type Request } from "./replay.ts";
 
-const PERCENTILES = { p50: 0.5, p99: 0.99, p999: 0.999 };
+/** Computes a figure of the kind `latency` from its name alone: `p999` is the share 0.999. */
+function recountedLatency(name: string, latencies: readonly number[]): number {
+  if (name === "mean") return meanOf(latencies);
+  if (name === "sd") return sdOf(latencies);
+  if (!/^p\d{2,}$/.test(name)) throw new Error(`The latency ${name} needs a recount`);
+  return percentileOf(latencies, Number(`0.${name.slice(1)}`));
+}
 
 export const servedRecount: Law = {
   name: "operations, served, siblings and the latencies equal a recount",
@@ -25,10 +32,8 @@ export const servedRecount: Law = {
         exactly(`${kind} operations`, figure(answer, kind, "operations") || 0, requests.length),
         equals("served", 100 * served.length / requests.length),
         equals("siblings", meanOf(gets.map(({ last }) => last.returned.length))),
-        equals("mean", meanOf(latencies)),
-        equals("sd", sdOf(latencies)),
-        ...Object.entries(PERCENTILES).map(([name, share]) =>
-          equals(name, percentileOf(latencies, share))
+        ...figuresWhere(({ kind }) => kind === "latency").map((name) =>
+          equals(name, recountedLatency(name, latencies))
         ),
       ];
     });

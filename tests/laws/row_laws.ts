@@ -1,5 +1,11 @@
 /** Laws that compare the figures of an answer with each other, and with the answer's warnings. */
-import { FIGURE_NAMES } from "../../lib/experiments/figures/figures.ts";
+import {
+  type Figure,
+  FIGURE_NAMES,
+  FIGURES,
+  figuresWhere,
+  onlyOperationOf,
+} from "../../lib/experiments/figures/figures.ts";
 import { endOf, type Fault, FAULTS } from "../../lib/faults/faults.ts";
 import { figure, kindsOf, type QuestionAnswer, warnsOf } from "./answer.ts";
 import { atLeast, atMost, between, exactly, holds, type Law, meanOf, near, sumOf } from "./law.ts";
@@ -16,7 +22,9 @@ export const ordered: Law = {
         between(`${kind} p99`, of("p99"), of("p50"), of("p999")),
         atMost(`${kind} repairBytes`, of("repairBytes"), of("bytes")),
         between(`${kind} busiest`, of("busiest"), 1, nodes.length + spares.length),
-        ...["served", "stale", "lost"].map((name) => atMost(`${kind} ${name}`, of(name), 100)),
+        ...figuresWhere(({ total }) => total !== null).map((name) =>
+          atMost(`${kind} ${name}`, of(name), 100)
+        ),
         ...FIGURE_NAMES.flatMap((name) => [
           atLeast(`the sign of ${kind} ${name}`, of(name), 0),
           between(`${kind} ${name} in its interval`, of(name), of(`${name}Low`), of(`${name}High`)),
@@ -30,13 +38,17 @@ export const kindsAddUp: Law = {
   domain: "every question",
   claims(answer) {
     const kinds = kindsOf(answer).filter((kind) => kind !== "all");
-    const sums = ["operations", "throughput"].map((name) => {
-      const sum = sumOf(kinds.map((kind) => figure(answer, kind, name)));
-      return near(`all ${name}`, figure(answer, "all", name), sum);
-    });
-    const ofOneKind = Object.entries({ stale: "get", lost: "put" }).map(([name, kind]) =>
-      exactly(`all ${name}`, figure(answer, "all", name), figure(answer, kind, name))
+    const sums = figuresWhere(({ kind }) => kind === "count" || kind === "throughput").map(
+      (name) => {
+        const sum = sumOf(kinds.map((kind) => figure(answer, kind, name)));
+        return near(`all ${name}`, figure(answer, "all", name), sum);
+      },
     );
+    const ofOneKind = FIGURE_NAMES.flatMap((name) => {
+      const kind = onlyOperationOf(name);
+      if (kind === null) return [];
+      return exactly(`all ${name}`, figure(answer, "all", name), figure(answer, kind, name));
+    });
     return [...sums, ...ofOneKind];
   },
 };
@@ -66,12 +78,12 @@ function explainsEmptyFigure({ rows }: QuestionAnswer, kind: string, name: strin
 }
 
 /** True if the run contained what the figure measures, so that the figure should have a value. */
-function hasSubject(answer: QuestionAnswer, kind: string, name: string): boolean {
+function hasSubject(answer: QuestionAnswer, kind: string, name: Figure): boolean {
   const hasServed = (wanted: string): boolean =>
     (kind === wanted || kind === "all") && figure(answer, wanted, "served") > 0;
-  if (["mean", "sd", "p50", "p99", "p999", "busiest"].includes(name)) return hasServed(kind);
-  if (name === "stale" || name === "siblings") return hasServed("get");
-  if (name === "lost") return hasServed("put");
+  if (FIGURES[name].kind === "latency" || name === "busiest") return hasServed(kind);
+  const only = onlyOperationOf(name);
+  if (only !== null) return hasServed(only);
   return name !== "recoverMs" || answer.scenario.faults.length > 0;
 }
 
@@ -113,7 +125,9 @@ export const quorumsOverlap: Law = {
     const r = Math.min(...options.map(({ r }) => r));
     const w = Math.min(...options.map(({ w }) => w));
     if (r + w <= answer.scenario.config.n || options.some(({ sloppy }) => sloppy)) return [];
-    return ["stale", "lost"].map((name) => exactly(`all ${name}`, figure(answer, "all", name), 0));
+    return ["stale", ...figuresWhere(({ kind }) => kind === "loss")].map((name) =>
+      exactly(`all ${name}`, figure(answer, "all", name), 0)
+    );
   },
 };
 
