@@ -1,5 +1,6 @@
 /** The reference pages list what the code has. */
 import assert from "node:assert/strict";
+import { FIGURE_NAMES, figuresWhere } from "../../lib/experiments/figures/figures.ts";
 import { withNode } from "../../nodes/rest/rest_under_test.ts";
 import { LOG_EVENTS } from "../../nodes/system/log.ts";
 import { TABLES, withCurrentTable } from "../../tools/reference_tables.ts";
@@ -37,6 +38,26 @@ Deno.test("generated tables: rows of each table have the values that the code de
   assert.match(findings, /^\| `keys-near-limit` \| no \| yes \|/m);
   assert.match(API, /^\| 507 \| `too-many-keys` \| The node has reached its limit of keys/m);
   assert.doesNotMatch(API, /`cluster-failed`/);
+});
+
+Deno.test("docs/questions-reference.md names the figures to which each caveat applies", async () => {
+  const page = await docsPage("questions-reference.md");
+  const assertNames = (passage: RegExp, test: Parameters<typeof figuresWhere>[0]): void => {
+    const text = page.match(passage)?.join() ?? "";
+    const named = FIGURE_NAMES.filter((name) => text.includes(`\`${name}\``));
+    assert.deepEqual(named, figuresWhere(test), `the figures in ${passage}`);
+  };
+  assertNames(/^- If the mean lag is small[^.]*/m, ({ lagEffect }) => lagEffect === "tails");
+  assertNames(/^- If the lag's 99th[^.]*/m, ({ lagEffect }) => lagEffect === "timeouts");
+  assertNames(
+    /^- Latencies, .* only successful/m,
+    ({ kind, isOfSuccesses }) => isOfSuccesses && kind !== "latency",
+  );
+  // One rule covers all percentiles without naming them.
+  assertNames(
+    /^- \*\*.*\*\* (is|are) marked/gm,
+    ({ label, isUnreliable }) => isUnreliable !== null && !/percentile|median/.test(label),
+  );
 });
 
 Deno.test("docs/monitoring.md has every event of the log, and no other", async () => {
