@@ -1,6 +1,7 @@
 /** The flag `--faults` of `simulate` and `fuzz`. */
 import { FAULT_NAMES, kindsNamed } from "../lib/faults/fault_aliases.ts";
-import { FAULT_KINDS, type FaultKind } from "../lib/faults/faults.ts";
+import { FAULT_KINDS } from "../lib/faults/fault_table.ts";
+import type { FaultKind } from "../lib/faults/faults.ts";
 import { suggestion } from "../lib/text/suggestion.ts";
 import { EXIT_REFUSED, fail, items } from "./options.ts";
 

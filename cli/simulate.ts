@@ -7,7 +7,7 @@ import { Option } from "commander";
 import { withDeprecatedFields } from "../lib/deprecated_names.ts";
 import { type ClusterConfig, clusterConfig, ConfigError } from "../lib/dynamo/types/config.ts";
 import type { CurveOptions } from "../lib/readers/curve_csv.ts";
-import { FAULT_KINDS } from "../lib/faults/faults.ts";
+import { FAULT_KINDS } from "../lib/faults/fault_table.ts";
 import { TraceMemory, TraceWriter } from "../lib/simulation/report/trace.ts";
 import {
   exportTrace,

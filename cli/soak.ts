@@ -49,7 +49,7 @@ import {
   ACTS_DEFAULT,
   FURTHER_ACTS,
   isOperatorAct,
-  REFUSED_ACTS,
+  whyRefused,
 } from "../cluster/soak/acts.ts";
 import { describe, describeFailedAct } from "./soak/report.ts";
 import { runSoak, type SoakOptions } from "../cluster/soak/run.ts";
@@ -145,8 +145,8 @@ function actsIn(text: string): readonly Act[] {
   const acts = items(text).map((item) => {
     const act = ACT_NAMES.find((each) => each === item);
     if (act !== undefined) return act;
-    const why = Object.entries(REFUSED_ACTS).find(([kind]) => kind === item)?.[1];
-    if (why !== undefined) throw new InvalidArgumentError(`A soak cannot do ${item}: ${why}.`);
+    const why = whyRefused(item);
+    if (why !== null) throw new InvalidArgumentError(`A soak cannot do ${item}: ${why}.`);
     throw new InvalidArgumentError(
       `It must be some of ${ACT_NAMES.join(", ")}: '${item}' is not.${suggestion(item, ACT_NAMES)}`,
     );

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { READ_FANOUTS } from "../../lib/dynamo/types/config.ts";
 import { type Shard, SHARDS_MAX } from "../../lib/experiments/runner.ts";
-import { FAULT_KINDS } from "../../lib/faults/faults.ts";
+import { FAULT_KINDS } from "../../lib/faults/fault_table.ts";
 import { fileText } from "../../lib/file_text.ts";
 import { SOMETIMES_NAMES } from "../../lib/simulation/report/sometimes.ts";
 import {

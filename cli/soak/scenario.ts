@@ -4,7 +4,8 @@
  */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { describeFault } from "../../lib/simulation/faults/fault_driver.ts";
-import { type Fault, FAULTS } from "../../lib/faults/faults.ts";
+import { FAULTS } from "../../lib/faults/fault_table.ts";
+import type { Fault } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import {
   type LiveRunOptions,

@@ -9,6 +9,7 @@
  * stays that way.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { isInGroup } from "../../lib/faults/fault_traits.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { DiskCopy, emptyDirectory } from "../launcher/disk_copy.ts";
 import { LaunchError, type NodeProcess, type RunningCluster } from "../launcher/launcher.ts";
@@ -38,6 +39,8 @@ interface Outage {
    * another outage is already waiting.
    */
   readonly isBrief?: true;
+  /** True if the node stays down for as long as the fault that caused the outage is active. */
+  readonly staysDown?: true;
 }
 
 /** The applier's record for one node: the actions that it has taken, and those still to take. */
@@ -53,9 +56,6 @@ interface Progress {
   injected: { readonly pid: number | null; readonly json: string } | null;
   steps: Promise<unknown>;
 }
-
-/** The kinds of fault that keep a node down for as long as they are active. */
-const DOWN: readonly NodeFault["kind"][] = ["crash", "kill", "stop", "wipe", "restore"];
 
 export class FaultApplier {
   private active: readonly ProcessFault[] = [];
@@ -121,19 +121,24 @@ export class FaultApplier {
     this.closed = true;
   }
 
+  /** Returns the shutdown with which the fault begins, or null if it begins without one. */
   private outageOf(fault: NodeFault): Outage | null {
+    // The node injects a fault of its health itself: see `requestFor`.
+    if (isInGroup(fault, "health")) return null;
     switch (fault.kind) {
       case "crash":
       case "kill":
-        return { how: "kill" };
+        return { how: "kill", staysDown: true };
       case "stop":
+        return { how: "stop", staysDown: true };
       case "restart":
         return { how: "stop" };
       case "wipe":
-        return { how: "kill", changeDisk: emptyDirectory };
+        return { how: "kill", staysDown: true, changeDisk: emptyDirectory };
       case "restore":
         return {
           how: "kill",
+          staysDown: true,
           changeDisk: async () => {
             await this.backups.get(fault)?.putBack();
             this.backups.delete(fault);
@@ -141,9 +146,7 @@ export class FaultApplier {
         };
       case "pause":
       case "unmount":
-      case "disk-slow":
-      case "disk-failing":
-      case "disk-full":
+        // `nextStep` begins and ends each of these with steps of its own.
         return null;
     }
   }
@@ -179,7 +182,8 @@ export class FaultApplier {
    */
   private nextStep(node: NodeProcess, progress: Progress): Promise<void> | null {
     const { id, state, pid } = node;
-    const kinds = faultsOf(id, this.active).map(({ kind }) => kind);
+    const own = faultsOf(id, this.active);
+    const kinds = own.map(({ kind }) => kind);
     if (progress.isUnmounted !== kinds.includes("unmount")) {
       progress.isUnmounted = !progress.isUnmounted;
       // The node is killed and not stopped, or it would go on acknowledging writes to the disk that
@@ -193,7 +197,7 @@ export class FaultApplier {
       progress.injected = null;
       return this.takeDown(node, outage);
     }
-    if (kinds.some((kind) => DOWN.includes(kind))) return null;
+    if (own.some((fault) => this.outageOf(fault)?.staysDown)) return null;
     if (progress.mustStart) {
       progress.mustStart = false;
       return this.cluster.restart(id);

@@ -2,8 +2,11 @@
  * Tests that a node reaches the state that its faults call for, even if they change during an
  * action.
  */
-import { deepEqual, equal, rejects } from "node:assert/strict";
+import { deepEqual, equal, notDeepEqual, rejects } from "node:assert/strict";
 import { join } from "node:path";
+import { kindsWith } from "../../lib/faults/fault_table.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
+import { drawFault, plainDice } from "../../lib/simulation/scenario/swarm_faults.ts";
 import { withDirectory } from "../../tests/support/live_cluster.ts";
 import {
   type FaultRequest,
@@ -181,4 +184,22 @@ Deno.test("applier: nothing is done after it is closed", async () => {
   node.meanwhile = () => applier.close();
   await applier.set([{ kind: "restart", node: "n1" }]);
   deepEqual(node.done, ["stop"]);
+});
+
+Deno.test("applier: every kind of fault of a node that processes can run does something to it", async () => {
+  const dice = {
+    ...plainDice(SeededRandom.from(1), ["n1"], 100),
+    fragile: ["n1"],
+    mayChange: true,
+  };
+  const disk = { load: "1", store: "1" };
+  const kinds = kindsWith(({ simulatorOnly, group }) =>
+    simulatorOnly === null && group !== "link" && group !== "membership"
+  );
+  for (const kind of kinds) {
+    await withDisk(async (node) => {
+      await new FaultApplier(node, { disk }).set(drawFault(kind, dice));
+      notDeepEqual(node.done, [], `${kind} does nothing on real processes`);
+    });
+  }
 });

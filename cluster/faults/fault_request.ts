@@ -3,18 +3,21 @@
  * /faults`.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { CLIENTS, isLinkFault, type MachineFault } from "../../lib/faults/faults.ts";
+import type { FaultWith } from "../../lib/faults/fault_table.ts";
+import { isInGroup, isLinkFault } from "../../lib/faults/fault_traits.ts";
+import { CLIENTS } from "../../lib/faults/faults.ts";
 import type { LastingLinkFault } from "../../lib/node_api/faults.ts";
 import { DISK_SLOW_MS_MAX } from "../../lib/node_api/limits.ts";
 import { parseDistribution } from "../../lib/random/latency.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { FaultRequest } from "../../nodes/faults/fault_settings.ts";
-import type { UnsupportedKind } from "./support.ts";
 
 type Untimed<F> = F extends unknown ? Omit<F, "atMs" | "forMs" | "downMs" | "agoMs"> : never;
 
 export type NodeFault =
-  | Untimed<Exclude<MachineFault, { kind: UnsupportedKind }>>
+  | Untimed<
+    FaultWith<{ simulatorOnly: null; group: "outage" | "health" | "clock" | "other" }>
+  >
   /** `stop` is like `crash`, but the node completes its requests first. */
   | { readonly kind: "stop"; readonly node: NodeId }
   /**
@@ -88,12 +91,21 @@ export function diskUnder(
   let full = false;
   const operations = new Set<"loads" | "stores" | "both">();
   for (const fault of faults) {
-    if ("ms" in fault) extraMs += fault.ms;
-    else if (fault.kind === "disk-slow") slowness *= fault.factor;
-    else if (fault.kind === "disk-full") full = true;
-    else if (fault.kind === "disk-failing") {
-      failing = Math.max(failing, fault.probability);
-      operations.add(fault.operations);
+    if (!isInGroup(fault, "health")) continue;
+    switch (fault.kind) {
+      case "disk-slow":
+        if ("ms" in fault) extraMs += fault.ms;
+        else slowness *= fault.factor;
+        break;
+      case "disk-full":
+        full = true;
+        break;
+      case "disk-failing":
+        failing = Math.max(failing, fault.probability);
+        operations.add(fault.operations);
+        break;
+      default:
+        fault satisfies never;
     }
   }
   if (slowness === 1 && extraMs === 0 && failing === 0 && !full) return null;

@@ -2,11 +2,12 @@
 import type { RingMember } from "../../lib/dynamo/ring/ring_state.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
+import type { FaultWith } from "../../lib/faults/fault_table.ts";
+import { isMembershipFault } from "../../lib/faults/fault_traits.ts";
 import {
   endOf,
   type Fault,
   type FaultKind,
-  isMembershipFault,
   type MembershipFault,
 } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -199,6 +200,8 @@ export class ScenarioFaults {
         this.run(fault.by);
         this.orders.request({ kind, node, member: this.memberOf(fault.by) });
         break;
+      default:
+        kind satisfies FaultWith<{ simulatorOnly: string }>["kind"];
     }
   }
 

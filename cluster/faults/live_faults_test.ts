@@ -3,7 +3,8 @@
  * they combine.
  */
 import { deepEqual, equal, match, throws } from "node:assert/strict";
-import { FAULT_KINDS, type MachineFault } from "../../lib/faults/faults.ts";
+import { FAULT_KINDS } from "../../lib/faults/fault_table.ts";
+import type { MachineFault } from "../../lib/faults/faults.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { betweenNodes, diskUnder } from "./fault_request.ts";
 import { requireRunnable, unsupportedFaults, withoutFaults } from "./support.ts";

@@ -3,31 +3,12 @@
  * for those that cannot.
  */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
+import { FAULTS } from "../../lib/faults/fault_table.ts";
 import type { Fault, FaultKind } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { NODES_MAX } from "../../nodes/config/cluster_config_file.ts";
 
 const CLIENTS_MAX = 1_000;
-
-const ONE_CLOCK = "processes of one machine share its clock";
-
-/** The kinds of fault that only the simulator supports, each with the reason. */
-export const UNSUPPORTED = {
-  "slow-node": "a node has no setting that makes each of its steps take longer",
-  "disk-corrupt": "a node can make its disk slow, full or failing, but cannot damage a record",
-  "clock-skew": ONE_CLOCK,
-  "clock-jump": ONE_CLOCK,
-  "return": "the disk of a removed node is not kept, and none is rebuilt from a member's view",
-  "key-limit": "the limit of keys is fixed when a node starts",
-  "hold": "a node cannot hold back one chosen message or disk access",
-  "repair": "only the simulator knows what the disks held when the repair began",
-} as const satisfies { [kind in FaultKind]?: string };
-
-export type UnsupportedKind = keyof typeof UNSUPPORTED;
-
-export function isUnsupported(kind: string): kind is UnsupportedKind {
-  return Object.hasOwn(UNSUPPORTED, kind);
-}
 
 /** A fault that is not possible on real processes. */
 export interface SkippedFault {
@@ -55,7 +36,7 @@ function whyNot(fault: Fault): string | null {
   if (fault.kind === "restore" && fault.name !== undefined) {
     return "a run on processes cannot give its nodes --restored";
   }
-  return isUnsupported(fault.kind) ? UNSUPPORTED[fault.kind] : null;
+  return FAULTS[fault.kind].simulatorOnly;
 }
 
 /** Returns a copy of the scenario without the skipped faults. */

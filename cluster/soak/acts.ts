@@ -4,7 +4,8 @@
  * too.
  */
 import { FAULT_NAMES, type FaultName } from "../../lib/faults/fault_aliases.ts";
-import { UNSUPPORTED } from "../faults/support.ts";
+import { FAULTS, type FaultWith, kindsWith } from "../../lib/faults/fault_table.ts";
+import type { FaultKind } from "../../lib/faults/faults.ts";
 
 /** The acts that are injected into a launcher's cluster, each with its help text. */
 const ABOUT_FAULTS = {
@@ -37,31 +38,34 @@ const ABOUT_LISTED_ACTS = {
   unmounted: "several or all owners of a range start without their volumes, which come back later",
 } as const;
 
-/** The kinds of scenario fault that a soak cannot inject, each with the reason. */
-export const REFUSED_ACTS = {
-  ...UNSUPPORTED,
-  "accept-loss":
-    "a soak destroys no range, and after each round it accepts the loss of any that is lost or in doubt",
-} as const;
+/** Returns why a soak cannot inject the kind of scenario fault of this name; otherwise null. */
+export function whyRefused(name: string): string | null {
+  if (name === "accept-loss") {
+    return "a soak destroys no range, and after each round it accepts the loss of any that is lost or in doubt";
+  }
+  return FAULTS[name as FaultKind]?.simulatorOnly ?? null;
+}
 
 /** The acts that `--acts all` selects, each with its help text. */
 export const ABOUT_ACTS = { ...ABOUT_FAULTS, ...ABOUT_OPERATOR_ACTS, ...ABOUT_LISTED_ACTS };
 export type OperatorAct = keyof typeof ABOUT_OPERATOR_ACTS | keyof typeof ABOUT_LISTED_ACTS;
 export type FaultAct =
   | keyof typeof ABOUT_FAULTS
-  | Exclude<FaultName, keyof typeof REFUSED_ACTS | OperatorAct>;
+  | Exclude<FaultName, FaultWith<{ simulatorOnly: string }>["kind"] | "accept-loss" | OperatorAct>;
 export type Act = FaultAct | OperatorAct;
 export const ACTS = Object.keys(ABOUT_ACTS) as readonly (keyof typeof ABOUT_ACTS)[];
 /** The kinds of scenario fault that `--acts` accepts by name, but that `all` does not include. */
 export const FURTHER_ACTS = FAULT_NAMES
-  .filter((name) => !(name in ABOUT_ACTS || name in REFUSED_ACTS)) as readonly Act[];
+  .filter((name) => !(name in ABOUT_ACTS) && whyRefused(name) === null) as readonly Act[];
 export const ACT_NAMES: readonly Act[] = [...ACTS, ...FURTHER_ACTS];
 export const ACTS_DEFAULT: readonly Act[] = ["kill", "pause", "cut"];
 
 /** The acts that destroy data on a node's disk. */
-export const DESTROYING: readonly Act[] = [
-  ...["wipe", "restore", "unmount", "remove", "replace"] as const,
-  ...["old-backup", "refound", "unmounted"] as const,
+export const DESTROYING: readonly (Act | FaultKind)[] = [
+  ...kindsWith(({ destroys }) => destroys),
+  "old-backup",
+  "refound",
+  "unmounted",
 ];
 
 /** The acts that add a new node to the cluster. */

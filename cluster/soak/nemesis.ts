@@ -9,6 +9,7 @@
  * same nodes.
  */
 import type { SeededRandom } from "../../lib/random/seeded.ts";
+import { FAULTS } from "../../lib/faults/fault_table.ts";
 import { DISK_DEFAULT } from "../../lib/simulation/scenario/scenario.ts";
 import type { ClusterView } from "../client/cluster_view.ts";
 import { FaultApplier } from "../faults/fault_applier.ts";
@@ -114,7 +115,7 @@ export class Nemesis {
         return await this.during(act, ids, () => this.stopAll(ids, signal));
     }
     const { nodes, faults } = faultsOfAct(act, node, ids, random, actMs);
-    const isCut = faults.some(({ kind }) => kind.startsWith("partition"));
+    const isCut = faults.some(({ kind }) => kind !== "stop" && FAULTS[kind].symptom === "cut");
     await this.during(act, nodes, async () => {
       onCut(isCut);
       await this.apply(faults);

@@ -5,7 +5,7 @@
 import { FAN_OUT, MerkleTree, type TreeHash } from "../../lib/dynamo/repair/merkle.ts";
 import { isWithin } from "../../lib/dynamo/ring/ownership.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
-import { FAULTS } from "../../lib/faults/faults.ts";
+import { FAULTS } from "../../lib/faults/fault_table.ts";
 import type { Comparison } from "../../lib/simulation/time_machine/comparisons.ts";
 import type { Frame } from "../../lib/simulation/time_machine/frame.ts";
 import type { Branch, KeyPath } from "../../lib/simulation/time_machine/key_path.ts";

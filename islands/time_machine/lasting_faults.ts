@@ -3,7 +3,8 @@
  * action ends them. Only a wiped node starts again by itself.
  */
 import type { NodeAct } from "../../components/stage/node_acts.ts";
-import { DURATION_MS_MAX, endOf, type Fault, isStopped } from "../../lib/faults/faults.ts";
+import { isRemoval, isStopped, memberChangeOf } from "../../lib/faults/fault_traits.ts";
+import { DURATION_MS_MAX, endOf, type Fault } from "../../lib/faults/faults.ts";
 
 const WIPED_DOWN_MS = 200;
 
@@ -24,10 +25,10 @@ export class LastingFaults {
    * to leave.
    */
   get members(): string[] {
-    const isOut = ({ kind, atMs }: Fault) =>
-      kind === "join"
-        ? atMs > this.atMs
-        : ["leave", "remove", "replace"].includes(kind) && atMs <= this.atMs;
+    const isOut = (fault: Fault) =>
+      fault.kind === "join"
+        ? fault.atMs > this.atMs
+        : memberChangeOf(fault).goes !== undefined && fault.atMs <= this.atMs;
     return this.ids.filter((id) => !this.faults.some((fault) => isOf(id, fault) && isOut(fault)));
   }
 
@@ -50,7 +51,7 @@ export class LastingFaults {
     const has = (isMeant: (fault: Fault) => boolean) =>
       this.active.some((fault) => isOf(node, fault) && isMeant(fault));
     const isRemoved = this.faults.some((fault) =>
-      isOf(node, fault) && ["remove", "replace"].includes(fault.kind) && fault.atMs <= this.atMs
+      isOf(node, fault) && isRemoval(fault) && fault.atMs <= this.atMs
     );
     if (isRemoved || !this.ids.includes(node)) return [];
     const isDown = has(isOutage);

@@ -2,7 +2,8 @@
  * Builds a group of controls for each fault of the question, whether it came from the menu or a
  * file.
  */
-import { ANY_NODE, DURATION_MS_MAX, type FaultKind, FAULTS } from "../../lib/faults/faults.ts";
+import { FAULTS } from "../../lib/faults/fault_table.ts";
+import { ANY_NODE, DURATION_MS_MAX, type FaultKind } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { Control } from "./control.ts";
 import { listOf, type Question } from "./question.ts";

@@ -2,7 +2,8 @@
  * The other names that the commands and the dashboard accept for faults, each with the kinds that
  * it means. A scenario file accepts only the kinds.
  */
-import { FAULT_KINDS, type FaultKind } from "./faults.ts";
+import { FAULT_KINDS } from "./fault_table.ts";
+import type { FaultKind } from "./faults.ts";
 
 const FAULT_ALIASES = {
   "cut": ["partition"],

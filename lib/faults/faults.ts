@@ -1,9 +1,10 @@
 /**
- * All kinds of faults that a scenario may have, as data.
+ * The fields of every kind of fault that a scenario may have. `fault_table.ts` has their traits.
  *
- * The names follow turmoil (`hold`, `partition`, `partitionOneway`, `crash`, `bounce`) and TigerBeetle's
- * simulator (clogging, pauses, faulty sectors). A fault has a start time, and many have a duration. Every
- * number has a bound.
+ * The names follow turmoil (`hold`, `partition`, `partitionOneway`, `crash`, `bounce`) and
+ * TigerBeetle's simulator (clogging, pauses, faulty sectors). Every number has a bound. Some fields
+ * mean the same in every fault of a node, and code acts on them whatever the kind: the fault lasts
+ * for `forMs`, keeps its node down for `downMs`, and needs a backup from `agoMs` earlier.
  */
 import type { PeerMethod } from "../dynamo/types/peer_messages.ts";
 import type { MessageLeg } from "../random/latency.ts";
@@ -244,73 +245,6 @@ export type Fault = LinkFault | MachineFault | MembershipFault | AcceptLoss | Ho
 export type FaultKind = Fault["kind"];
 export type RestoreFault = Extract<Fault, { kind: "restore" }>;
 
-/** The description of a kind of fault, for help texts and menus. */
-interface FaultAbout {
-  readonly group: "network" | "process" | "disk" | "clock" | "membership";
-  readonly about: string;
-  /** True if this kind of fault may destroy a node's copies. */
-  readonly destroys: boolean;
-}
-
-const about = (group: FaultAbout["group"], text: string, destroys = false): FaultAbout => ({
-  group,
-  about: text,
-  destroys,
-});
-
-const LINK_FAULTS: Readonly<Record<LinkFault["kind"], FaultAbout>> = {
-  "loss": about("network", "messages are lost with a given probability"),
-  "duplicate": about("network", "messages arrive twice with a given probability"),
-  "reorder": about("network", "some messages are delayed, so that later ones overtake them"),
-  "delay": about("network", "messages are delayed by a given distribution"),
-  "priorities": about("network", "messages of some links always overtake those of others"),
-  "bandwidth": about("network", "a link carries only a given number of bytes a second"),
-  "clog": about("network", "a link holds all messages and delivers them at the end"),
-  "partition": about("network", "groups of nodes cannot reach each other"),
-  "partition-oneway": about("network", "some nodes cannot reach others, which can reach them"),
-  "flapping": about("network", "a link goes down and up again and again"),
-};
-
-export const FAULTS: Readonly<Record<FaultKind, FaultAbout>> = {
-  ...LINK_FAULTS,
-  "crash": about("process", "a process ends and is started again later"),
-  "kill": about("process", "power loss: writes in progress are lost or torn"),
-  "restart": about("process", "a process is stopped and started at once"),
-  "pause": about("process", "a process pauses for a while and then continues"),
-  "slow-node": about("process", "a node needs longer for every event"),
-  "wipe": about("disk", "a node comes back with an empty disk", true),
-  "restore": about("disk", "a node comes back with an older copy of its disk", true),
-  "disk-slow": about("disk", "loads and stores take a multiple of their time"),
-  "disk-failing": about("disk", "loads, stores or both fail with a probability"),
-  "disk-full": about("disk", "stores fail, but loads work"),
-  "disk-corrupt": about("disk", "records become unreadable", true),
-  "clock-skew": about("clock", "a node's clock is ahead or behind for a while"),
-  "clock-jump": about("clock", "a node's clock is set forward or back"),
-  "join": about("membership", "a spare node joins the cluster"),
-  "leave": about("membership", "a node hands its data over and leaves"),
-  "remove": about("membership", "a node dies for good and is removed", true),
-  "replace": about("membership", "a node dies for good and a spare takes its place", true),
-  "return": about("membership", "a removed node joins again, first with its old disk"),
-  "unmount": about("disk", "a node runs on an empty directory until its disk is back", true),
-  "key-limit": about("disk", "a node stores no further key"),
-  "accept-loss": about("membership", "an operator gives up the ranges that are lost or in doubt"),
-  "hold": about("process", "one message or disk access of a node is late"),
-  "repair": about("process", "an operator has a node compare its data with the other owners"),
-};
-
-export const FAULT_KINDS = Object.keys(FAULTS) as FaultKind[];
-export const LINK_KINDS = Object.keys(LINK_FAULTS) as LinkFault["kind"][];
-
-export function isLinkFault<F extends { readonly kind: string }>(
-  fault: F,
-): fault is Extract<F, Pick<LinkFault, "kind">> {
-  return fault.kind in LINK_FAULTS;
-}
-
-export function isMembershipFault(fault: Fault): fault is MembershipFault {
-  return FAULTS[fault.kind].group === "membership" && fault.kind !== "accept-loss";
-}
-
 export const FAULTS_MAX = 10_000;
 export const BYTES_PER_SECOND_MAX = 1e12;
 /** The longest duration in a scenario: a virtual day. */
@@ -330,21 +264,4 @@ export const PRIORITY_CHANGES_MAX = 100;
 export function endOf(fault: Fault): number {
   if ("forMs" in fault) return fault.atMs + fault.forMs;
   return "downMs" in fault ? fault.atMs + fault.downMs : fault.atMs;
-}
-
-/** Returns the total amount by which these faults shift clocks, forward or back, in ms. */
-export function clocksMs(faults: readonly Fault[]): number {
-  const shifts = faults.map((fault) => "byMs" in fault && "node" in fault ? fault.byMs : 0);
-  return shifts.reduce((sum, byMs) => sum + Math.abs(byMs), 0);
-}
-
-/** True if these faults keep the node down, frozen or removed at the time `atMs`. */
-export function isStopped(faults: readonly Fault[], node: string, atMs: number): boolean {
-  const past = faults.filter((each) => "node" in each && each.node === node && each.atMs <= atMs);
-  const returnedAtMs = past.findLast(({ kind }) => kind === "return")?.atMs ?? -1;
-  return past.some((fault) =>
-    fault.kind === "remove" || fault.kind === "replace"
-      ? fault.atMs > returnedAtMs
-      : ("downMs" in fault || fault.kind === "pause") && atMs < endOf(fault)
-  );
 }

@@ -3,6 +3,7 @@ import { Fields, ScenarioError } from "../config/fields.ts";
 import { PEER_METHODS } from "../dynamo/peer_methods.ts";
 import { NAME_PATTERN, NAME_RULE } from "../dynamo/types/config.ts";
 import { MESSAGE_LEGS } from "../random/latency.ts";
+import { FAULT_KINDS } from "./fault_table.ts";
 import {
   ANY_NODE,
   BYTES_PER_SECOND_MAX,
@@ -13,7 +14,6 @@ import {
   DISK_ACCESSES,
   DURATION_MS_MAX,
   type Fault,
-  FAULT_KINDS,
   type FaultKind,
   type Held,
   type Links,

@@ -7,15 +7,9 @@
 import { type Fields, ScenarioError } from "../config/fields.ts";
 import { pick } from "../dynamo/types/random.ts";
 import { SeededRandom } from "../random/seeded.ts";
-import {
-  ANY_NODE,
-  DURATION_MS_MAX,
-  endOf,
-  type Fault,
-  FAULT_KINDS,
-  FAULTS,
-  isLinkFault,
-} from "./faults.ts";
+import { FAULT_KINDS, FAULTS } from "./fault_table.ts";
+import { isLinkFault } from "./fault_traits.ts";
+import { ANY_NODE, DURATION_MS_MAX, endOf, type Fault } from "./faults.ts";
 import { readFault } from "./read_fault.ts";
 import { US_PER_MS, usOf } from "./link_rules.ts";
 
@@ -33,7 +27,7 @@ interface FaultSource {
 export function readScenarioFault(fields: Fields, nodes: readonly string[]): Fault {
   if (!fields.has("everyMs")) return readFault(fields, nodes);
   const kind = fields.oneOf("kind", FAULT_KINDS);
-  if (kind === "restore" || ["membership", "clock"].includes(FAULTS[kind].group)) {
+  if (!FAULTS[kind].mayRecur) {
     fields.fail("everyMs", "left out, as restores, and changes of members or clocks, cannot recur");
   }
   return {

@@ -8,7 +8,8 @@
  * anchor.
  */
 import { pick, shuffled } from "../dynamo/types/random.ts";
-import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind, FAULTS } from "../faults/faults.ts";
+import { FAULTS, kindsWith } from "../faults/fault_table.ts";
+import { CLIENTS, type Fault, type FaultKind } from "../faults/faults.ts";
 import { US_PER_MS, usOf } from "../faults/link_rules.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import { faultsAt } from "../simulation/aim/acts.ts";
@@ -58,11 +59,13 @@ export type Draw<At = RequestAnchor | ProcessAnchor> = (anchor: At) => AnchoredF
  * The default kinds of faults: those that destroy no copy. `heal()` ends them, except for a clock's
  * jump, which stays. Changes of membership are left to the user's program.
  */
-export const HARMLESS_KINDS: readonly FaultKind[] = FAULT_KINDS.filter((kind) =>
-  !FAULTS[kind].destroys && FAULTS[kind].group !== "membership" &&
-  !["priorities", "hold", "repair"].includes(kind)
+export const HARMLESS_KINDS: readonly FaultKind[] = kindsWith(({ drawn }) =>
+  drawn.ownCode === "default"
 );
-export const DRAWABLE_KINDS: readonly FaultKind[] = [...HARMLESS_KINDS, "wipe"];
+export const DRAWABLE_KINDS: readonly FaultKind[] = [
+  ...HARMLESS_KINDS,
+  ...kindsWith(({ drawn }) => drawn.ownCode === "on-request"),
+];
 
 /** The kinds of faults that break most programs. They are drawn more often than the others. */
 const COMMON_KINDS: readonly FaultKind[] = ["partition", "crash", "pause"];
@@ -180,9 +183,10 @@ function faultsNearRequest(
 ): Fault[] {
   const nodes = members();
   const horizonMs = pick(random, HORIZONS_MS);
-  if (kind === "wipe" || nodes.length < 2 || !chance(random, AIMED_SHARE)) {
-    // Only one node may be wiped, so that no range loses all its copies.
-    const fragile = kind === "wipe" ? nodes.slice(0, 1) : [];
+  const { destroys } = FAULTS[kind];
+  if (destroys || nodes.length < 2 || !chance(random, AIMED_SHARE)) {
+    // Only one node may lose copies, so that no range loses all its copies.
+    const fragile = destroys ? nodes.slice(0, 1) : [];
     const dice = { ...plainDice(random, nodes, horizonMs), ends: [...nodes, ...clients], fragile };
     return drawFault(kind, dice, atUs / US_PER_MS);
   }

@@ -18,6 +18,7 @@ import {
 } from "./checkers/mod.ts";
 import { whyUnproven } from "./checkers/unproven.ts";
 import { verdictOn } from "./cluster_view.ts";
+import { isInGroup } from "../faults/fault_traits.ts";
 import type { FaultKind } from "../faults/faults.ts";
 import { formerMembersIn } from "./former_members.ts";
 import {
@@ -393,8 +394,8 @@ const SET_BACK_MS_MAX = 1_000;
  */
 function wasClockSetBack({ faults }: Scenario): boolean {
   return faults.some((fault) =>
-    (fault.kind === "clock-jump" && -fault.byMs > SET_BACK_MS_MAX) ||
-    (fault.kind === "clock-skew" && Math.abs(fault.byMs) > SET_BACK_MS_MAX)
+    isInGroup(fault, "clock") &&
+    ("forMs" in fault ? Math.abs(fault.byMs) : -fault.byMs) > SET_BACK_MS_MAX
   );
 }
 

@@ -5,7 +5,7 @@
 import type { Replica } from "../dynamo/replica.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { Life } from "../dynamo/types/life.ts";
-import { clocksMs } from "../faults/faults.ts";
+import { clocksMs } from "../faults/fault_traits.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { activeReplicasOf } from "./world/running.ts";
 import type { World } from "./world/world.ts";

@@ -6,7 +6,8 @@
  * cluster has the same faults, they apply to each message exactly once.
  */
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
-import { LINK_KINDS, type LinkFault } from "../../lib/faults/faults.ts";
+import { LINK_KINDS } from "../../lib/faults/fault_table.ts";
+import type { LinkFault } from "../../lib/faults/faults.ts";
 import { readFault } from "../../lib/faults/read_fault.ts";
 import { type InTransit, ruleOf } from "../../lib/faults/link_rules.ts";
 import { Network, type NetworkCounters } from "../../lib/faults/network.ts";

@@ -3,11 +3,10 @@
  * fault in a scenario, but names a node and has no times. See also `schemas.ts`.
  */
 import { z } from "@hono/zod-openapi";
-import { isUnsupported, UNSUPPORTED } from "../../cluster/faults/support.ts";
-import { DIRECTIONS, DISK_FAULTS, LINK_FAULTS } from "../../contract/api.ts";
+import { DIRECTIONS, DISK_FAULTS, LINK_FAULTS, NODE_ACTS } from "../../contract/api.ts";
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
 import { type FaultName, kindsNamed } from "../../lib/faults/fault_aliases.ts";
-import { FAULT_KINDS, FAULTS, LINK_KINDS } from "../../lib/faults/faults.ts";
+import { FAULT_KINDS, FAULTS, LINK_KINDS } from "../../lib/faults/fault_table.ts";
 import { readFault } from "../../lib/faults/read_fault.ts";
 import { DISK_SLOW_MS_MAX } from "../../lib/node_api/limits.ts";
 import { suggestion } from "../../lib/text/suggestion.ts";
@@ -78,16 +77,21 @@ const FurtherLinkFault = z.looseObject({ kind: z.enum(FURTHER_KINDS), ...link })
 export function whyNoOrder(name: unknown): string | null {
   const kind = FAULT_KINDS.find((each) => each === name);
   if (kind === undefined) return null;
-  if (isUnsupported(kind)) return UNSUPPORTED[kind];
-  if (kind === "restore" || kind === "unmount") return "the dashboard keeps no copy of a disk";
-  if (FAULTS[kind].group === "membership") {
-    return kind === "accept-loss"
-      ? "it is a request of its own, POST to accept-loss below the cluster"
-      : "it changes the members, which POST nodes, DELETE nodes/{node} and POST nodes/{node}/replace do";
+  const { simulatorOnly, group } = FAULTS[kind];
+  if (simulatorOnly !== null) return simulatorOnly;
+  if (NAMES.includes(kind)) return "it lasts until it is ended, so it is a POST to faults";
+  if (kind === "accept-loss") {
+    return "it is a request of its own, POST to accept-loss below the cluster";
   }
-  return NAMES.includes(kind)
-    ? "it lasts until it is ended, so it is a POST to faults"
-    : `it acts on a process, so it is a POST to nodes/{node}/${kind}`;
+  if (group === "membership") {
+    return "it changes the members, which POST nodes, DELETE nodes/{node} and POST nodes/{node}/replace do";
+  }
+  if (kind === "crash" || NODE_ACTS.some((act) => act === kind)) {
+    return `it acts on a process, so it is a POST to nodes/{node}/${kind}`;
+  }
+  return group === "outage"
+    ? "the dashboard keeps no copy of a disk"
+    : "only a scenario or a soak can inject it";
 }
 
 export const FaultBody = z.discriminatedUnion("kind", [

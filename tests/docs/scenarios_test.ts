@@ -1,7 +1,7 @@
 /** Tests that docs/scenarios.md documents every field that a scenario can have. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { FAULT_KINDS } from "../../lib/faults/faults.ts";
+import { FAULT_KINDS, kindsWith } from "../../lib/faults/fault_table.ts";
 import { ACTS, ROUTINGS } from "../../lib/simulation/workload/workload_plan.ts";
 import { DEVIATION_KINDS } from "../../lib/simulation/world/event_order.ts";
 import { PROJECT } from "../support/sources.ts";
@@ -22,6 +22,11 @@ const page = await Deno.readTextFile(join(PROJECT, "docs/scenarios.md"));
 Deno.test("docs: every kind of fault and of deviation has a row in scenarios.md", () => {
   const kinds = [...FAULT_KINDS, ...DEVIATION_KINDS];
   assert.deepEqual(kinds.filter((kind) => !page.includes(`\n| \`${kind}\``)), []);
+});
+
+Deno.test("docs: scenarios.md marks the kinds of faults that only the simulator has", () => {
+  const marked = FAULT_KINDS.filter((kind) => page.includes(`\n| \`${kind}\` †`));
+  assert.deepEqual(marked, kindsWith(({ simulatorOnly }) => simulatorOnly !== null));
 });
 
 Deno.test("docs: scenarios.md names every field of a scenario", async () => {

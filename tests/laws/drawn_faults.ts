@@ -1,5 +1,6 @@
 /** Draws the faults of a question: the fuzzer's faults, plus the fields that only users set. */
-import { type Fault, FAULT_KINDS, FAULTS } from "../../lib/faults/faults.ts";
+import { FAULT_KINDS, FAULTS } from "../../lib/faults/fault_table.ts";
+import type { Fault } from "../../lib/faults/faults.ts";
 import { drawFault } from "../../lib/simulation/scenario/swarm_faults.ts";
 import type { Dice, Json } from "./dice.ts";
 

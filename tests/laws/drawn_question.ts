@@ -4,7 +4,7 @@
  * falls in the domain of a narrow law, so the other families target those domains. A law sees only
  * the question, never its family.
  */
-import { FAULTS } from "../../lib/faults/faults.ts";
+import { FAULTS } from "../../lib/faults/fault_table.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { drawDisk } from "../../lib/simulation/scenario/swarm_faults.ts";
 import { drawKnobs } from "../../lib/simulation/scenario/swarm_knobs.ts";

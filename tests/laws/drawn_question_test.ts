@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Fields } from "../../lib/config/fields.ts";
 import { CONFIG_CHOICES } from "../../lib/dynamo/types/config.ts";
-import { FAULT_KINDS } from "../../lib/faults/faults.ts";
+import { FAULT_KINDS } from "../../lib/faults/fault_table.ts";
 import { KEY_PATTERNS } from "../../lib/random/keys.ts";
 import { readFiles, withFiles } from "../../lib/readers/named_files.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";

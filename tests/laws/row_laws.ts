@@ -6,7 +6,8 @@ import {
   figuresWhere,
   onlyOperationOf,
 } from "../../lib/experiments/figures/figures.ts";
-import { endOf, type Fault, FAULTS } from "../../lib/faults/faults.ts";
+import { FAULTS } from "../../lib/faults/fault_table.ts";
+import { endOf, type Fault } from "../../lib/faults/faults.ts";
 import { figure, kindsOf, type QuestionAnswer, warnsOf } from "./answer.ts";
 import { atLeast, atMost, between, exactly, holds, type Law, meanOf, near, sumOf } from "./law.ts";
 import { isServed } from "./replay.ts";

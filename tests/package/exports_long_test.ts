@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import ts from "typescript";
-import { FAULT_KINDS } from "../../lib/faults/faults.ts";
+import { FAULT_KINDS } from "../../lib/faults/fault_table.ts";
 import { runScenario } from "../../lib/simulation/mod.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { faultsFor } from "../../lib/simulation/scenario/swarm.ts";

@@ -10,7 +10,8 @@ import {
 import type { Definition } from "../../../lib/experiments/questions/definition.ts";
 import { plottedFigures } from "../../../lib/experiments/questions/summary.ts";
 import type { Value } from "../../../lib/experiments/questions/varied.ts";
-import { isStopped } from "../../../lib/faults/faults.ts";
+import { kindsWith } from "../../../lib/faults/fault_table.ts";
+import { isStopped } from "../../../lib/faults/fault_traits.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import { formatCount, plural } from "../../../lib/text/format.ts";
 import type { FaultName } from "../fault_menu.ts";
@@ -130,7 +131,7 @@ function forwardHint(parsed: ParsedQuestion): Hint | null {
  * The faults that leave calls unanswered. A crash is not among them: a crashed node refuses calls
  * at once.
  */
-const SILENT_FAULTS = ["partition", "partition-oneway", "pause", "clog"];
+const SILENT_FAULTS = kindsWith(({ symptom }) => symptom === "cut" || symptom === "no-answer");
 
 function gossipHint(parsed: ParsedQuestion): Hint | null {
   const { faults } = parsed.first;

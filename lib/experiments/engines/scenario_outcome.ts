@@ -2,7 +2,8 @@
  * Runs a scenario on the engine that the experiment has chosen: in the simulator, or on real
  * processes.
  */
-import { type Fault, FAULTS } from "../../faults/faults.ts";
+import { isInGroup, mayDestroy } from "../../faults/fault_traits.ts";
+import type { Fault } from "../../faults/faults.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import { convergence as equalOwners } from "../../simulation/checkers/convergence.ts";
 import { type CheckResult, runCheckers } from "../../simulation/checkers/mod.ts";
@@ -70,8 +71,7 @@ export function needsRecord({ faults, workload }: Scenario): boolean {
 
 /** Returns true if the fault may make an owner lose a record, or give a key different owners. */
 function mayLoseOrMoveCopies(fault: Fault): boolean {
-  const { destroys, group } = FAULTS[fault.kind];
-  return destroys || group === "membership" || (fault.kind === "kill" && fault.torn > 0);
+  return mayDestroy(fault) || isInGroup(fault, "membership");
 }
 
 /**

@@ -8,6 +8,7 @@
  * queues is cut into *periods*, each as long as the longest fault or the longest wait, and each
  * period counts as one observation.
  */
+import { FAULTS } from "../../faults/fault_table.ts";
 import { endOf } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs } from "../../faults/recurrence.ts";
@@ -89,7 +90,7 @@ function roundMsOf({ config, faults }: Scenario): number {
 
 function hasQueues({ capacity, network, faults }: Scenario): boolean {
   return capacity !== undefined || network.bytesPerSecond !== undefined ||
-    faults.some(({ kind }) => kind === "slow-node" || kind === "bandwidth");
+    faults.some(({ kind }) => FAULTS[kind].symptom === "queue");
 }
 
 function periodOf(

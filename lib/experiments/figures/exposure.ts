@@ -3,7 +3,8 @@
  * figures cover the whole load, and can hide a short fault. For example, an outage that fails every
  * request still leaves 90% served if only a tenth of the requests fall into it.
  */
-import { type Fault, isMembershipFault } from "../../faults/faults.ts";
+import { isMembershipFault } from "../../faults/fault_traits.ts";
+import type { Fault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs, withOccurrences } from "../../faults/recurrence.ts";
 import type { Operation } from "../../simulation/workload/history.ts";

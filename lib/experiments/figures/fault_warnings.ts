@@ -2,13 +2,9 @@
  * Warnings about faults that did not affect the load or the figures in the way that the author of
  * the scenario probably intended, such as a fault that begins after the last request.
  */
-import {
-  ANY_NODE,
-  type Fault,
-  FAULTS,
-  type HoldFault,
-  isMembershipFault,
-} from "../../faults/faults.ts";
+import { FAULTS } from "../../faults/fault_table.ts";
+import { isMembershipFault, isOrderlyChange } from "../../faults/fault_traits.ts";
+import { ANY_NODE, type Fault, type HoldFault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs } from "../../faults/recurrence.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
@@ -157,7 +153,7 @@ function cacheWarnings({ scenario }: ScenarioOutcome): string[] {
 function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcome): string[] {
   const countedUntilUs = work.at(-1)?.atUs ?? Infinity;
   const begun = scenario.faults.filter(({ atMs }) => usOf(atMs) <= healedAtUs);
-  const change = begun.findLast(({ kind }) => ["join", "leave", "return"].includes(kind));
+  const change = begun.findLast(isOrderlyChange);
   const outlastsCounting = recovery === NOT_TIMED.late || (recovery.endUs ?? 0) > countedUntilUs;
   if (change === undefined || !outlastsCounting) return [];
   const name = `faults[${scenario.faults.indexOf(change)}] (${change.kind})`;

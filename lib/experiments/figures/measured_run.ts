@@ -4,7 +4,7 @@
  */
 import { Causality } from "../../simulation/checkers/causality.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
-import { FAULTS } from "../../faults/faults.ts";
+import { FAULTS } from "../../faults/fault_table.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import { recurs } from "../../faults/recurrence.ts";
 import type { History, Operation } from "../../simulation/workload/history.ts";

@@ -7,7 +7,7 @@
  */
 import { compareDots } from "../../dynamo/versions/clock.ts";
 import { type Version, type Versioning, versioning } from "../../dynamo/versions/versions.ts";
-import { clocksMs } from "../../faults/faults.ts";
+import { clocksMs } from "../../faults/fault_traits.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import { pastOf } from "../../simulation/checkers/causality.ts";
 import { writesIn } from "../../simulation/checkers/checker.ts";

@@ -7,7 +7,13 @@
  * fault. While the timer runs, the engine polls its cluster and reports what is still missing.
  */
 import type { Ring } from "../../dynamo/ring/ring.ts";
-import { endOf, type Fault, FAULTS, isMembershipFault } from "../../faults/faults.ts";
+import {
+  isMembershipFault,
+  isRemoval,
+  mayDestroy,
+  memberChangeOf,
+} from "../../faults/fault_traits.ts";
+import { endOf, type Fault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { type Recurrence, recurrencesOf, singleFaults } from "../../faults/recurrence.ts";
 import { areEqual, type Holding } from "../../simulation/healing.ts";
@@ -62,7 +68,7 @@ export function disabledRepair(config: Scenario["config"], obstacle: Obstacle): 
 export function faultEnds(faults: readonly Fault[]): (fault: Fault) => number {
   const deathsMs = new Map<string, number>();
   for (const change of faults.filter(isMembershipFault).sort((a, b) => a.atMs - b.atMs)) {
-    const dies = change.kind === "replace" || (change.kind === "remove" && !change.alive);
+    const dies = isRemoval(change) && !("alive" in change && change.alive);
     if (dies) deathsMs.set(change.node, change.atMs);
     else deathsMs.delete(change.node);
   }
@@ -207,13 +213,11 @@ export class RecoveryTimer {
     this.sinceUs = Math.max(this.sinceUs, usOf(this.endMsOf(fault)));
     this.result = null;
     this.isRunning = false;
-    if (isMembershipFault(fault)) {
-      this.expectedMembership.set(fault.node, fault.kind === "join" || fault.kind === "return");
-      if (fault.kind === "replace") this.expectedMembership.set(fault.by, true);
-    }
+    const { comes, goes } = memberChangeOf(fault);
+    if (goes !== undefined) this.expectedMembership.set(goes, false);
+    if (comes !== undefined) this.expectedMembership.set(comes, true);
     // After a membership change, a destroyed disk or a torn write, an owner may lack a write that
     // was verified earlier. So all writes must be verified again.
-    const mayTear = fault.kind === "kill" && fault.torn > 0;
-    if (isMembershipFault(fault) || FAULTS[fault.kind].destroys || mayTear) this.owed.startOver();
+    if (isMembershipFault(fault) || mayDestroy(fault)) this.owed.startOver();
   }
 }

@@ -3,7 +3,7 @@
  * factor of a few, which is enough to tell seconds from hours. Most constants were measured with
  * `tools/bench/questions.ts`.
  */
-import { isMembershipFault } from "../../faults/faults.ts";
+import { isMembershipFault } from "../../faults/fault_traits.ts";
 import { defaultsOf } from "../../random/keys.ts";
 import { type Distribution, parseDistribution, parseLegs } from "../../random/latency.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";

@@ -10,9 +10,9 @@ import {
   timeoutMsMax,
 } from "../../dynamo/types/config.ts";
 import { pick } from "../../dynamo/types/random.ts";
+import { FAULTS } from "../../faults/fault_table.ts";
 import type { FaultKind } from "../../faults/faults.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import { WRITEABLE_FAULTS } from "../checkers/always_writeable.ts";
 import type { Run, RunOptions } from "../run.ts";
 import { parseScenario } from "../scenario/scenario.ts";
 import { chance, drawDisk, integer } from "../scenario/swarm_faults.ts";
@@ -67,7 +67,7 @@ const LONG_TIMEOUT_MS = 1_000;
  */
 export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?: RunOptions): Run {
   const { isCalm, isChurn } = aim;
-  const kinds = aim.kinds.filter((kind) => !isCalm || WRITEABLE_FAULTS.includes(kind));
+  const kinds = aim.kinds.filter((kind) => !isCalm || FAULTS[kind].checks.writeable !== "excused");
   const isLate = kinds.includes("hold") && !isChurn && chance(random.child("late"), LATE_SHARE);
   const [about, theme] = isLate ? pick(random, Object.entries(THEMES)) : [];
   const plot = theme === undefined

@@ -28,22 +28,40 @@ function weighted<T extends string>(weights: Partial<Record<T, number>>): T[] {
   );
 }
 
+const STOPS = { crash: 2, kill: 1, pause: 1, partition: 1, restart: 1 };
+const DISK_FAULTS = { "disk-failing": 2, "disk-full": 2, "key-limit": 1, "disk-slow": 1 };
+const LOSSES = { wipe: 2, restore: 3, unmount: 2, "disk-corrupt": 2 };
+const CHANGES = { join: 2, leave: 1, remove: 2, replace: 1 };
+const NOISE = {
+  loss: 1,
+  duplicate: 2,
+  delay: 2,
+  reorder: 1,
+  clog: 2,
+  "partition-oneway": 1,
+  flapping: 1,
+  priorities: 1,
+  bandwidth: 1,
+  "slow-node": 1,
+  "clock-skew": 1,
+  "clock-jump": 1,
+};
+
+/** The kinds that a plot draws only in steps of their own, or after another fault. */
+type Unweighted = "return" | "accept-loss" | "hold" | "repair";
+// Every other kind of fault needs a weight in a family, or no aimed run would ever draw it.
+({ ...STOPS, ...DISK_FAULTS, ...LOSSES, ...CHANGES, ...NOISE }) satisfies Record<
+  Exclude<FaultKind, Unweighted>,
+  number
+>;
+
 export const FAMILIES = {
   lags: weighted<Disruption>({ lag: 1, thin: 1 }),
-  stops: weighted<Disruption>({ crash: 2, kill: 1, pause: 1, partition: 1, restart: 1 }),
-  diskFaults: weighted<Disruption>({
-    "disk-failing": 2,
-    "disk-full": 2,
-    "key-limit": 1,
-    "disk-slow": 1,
-  }),
-  losses: weighted<Disruption>({ wipe: 2, restore: 3, unmount: 2, "disk-corrupt": 2 }),
-  changes: weighted<Disruption>({ join: 2, leave: 1, remove: 2, replace: 1 }),
-  noise: [
-    ...weighted<Disruption>({ loss: 1, duplicate: 2, delay: 2, reorder: 1, clog: 2 }),
-    ...weighted<Disruption>({ "partition-oneway": 1, flapping: 1, priorities: 1, bandwidth: 1 }),
-    ...weighted<Disruption>({ "slow-node": 1, "clock-skew": 1, "clock-jump": 1 }),
-  ],
+  stops: weighted<Disruption>(STOPS),
+  diskFaults: weighted<Disruption>(DISK_FAULTS),
+  losses: weighted<Disruption>(LOSSES),
+  changes: weighted<Disruption>(CHANGES),
+  noise: weighted<Disruption>(NOISE),
 };
 
 function families(weights: Partial<Record<keyof typeof FAMILIES, number>>): Family[] {

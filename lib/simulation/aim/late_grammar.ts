@@ -8,7 +8,7 @@
  *           | [weakening]  writes  { [disruption]  requests }  calm  [{ rollback }]
  */
 import { pick, shuffled } from "../../dynamo/types/random.ts";
-import { FAULTS } from "../../faults/faults.ts";
+import { FAULTS } from "../../faults/fault_table.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
 import { BACKGROUND_FAULTS, DISRUPTIONS, FAMILIES, Grammar, isIn, ON_RETURN } from "./grammar.ts";
 import { isOfReaping } from "./milestones.ts";

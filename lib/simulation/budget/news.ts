@@ -18,7 +18,9 @@
  */
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { KNOBS } from "../../dynamo/types/knobs.ts";
-import { endOf, isMembershipFault } from "../../faults/faults.ts";
+import type { FaultWith } from "../../faults/fault_table.ts";
+import { isInGroup, memberChangeOf } from "../../faults/fault_traits.ts";
+import { endOf, type HoldFault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import { parseDistribution } from "../../random/latency.ts";
 import type { LogEntry } from "../record/fault_log.ts";
@@ -79,16 +81,17 @@ export class News {
     this.rollbacks = this.entriesOf("swap").filter(({ diskAt }) => diskAt !== undefined);
     this.removals = this.entriesOf("removal")
       .map((each) => ({ ...each, from: each.at, to: this.nextTimeOf("join", each.node, each.at) }));
-    this.absences = scenario.faults.filter(isMembershipFault).flatMap(({ kind, node, atMs }) => {
-      if (kind === "join" || kind === "return") return [];
-      const from = usOf(atMs);
+    this.absences = scenario.faults.flatMap((fault) => {
+      const node = memberChangeOf(fault).goes;
+      if (node === undefined) return [];
+      const from = usOf(fault.atMs);
       const rejoin = this.entriesOf("join", node, from)[0];
       return [{
         node,
         peer: rejoin?.peer ?? node,
         from,
         to: rejoin?.at ?? Infinity,
-        hasLeft: kind === "leave",
+        hasLeft: fault.kind === "leave",
       }];
     });
     this.unnoticedRollbacks = this.rollbacks
@@ -326,18 +329,38 @@ export class News {
  * hears. A node passes on only the membership that it has saved, so during such an outage its
  * messages need carry no news.
  */
-function saveOutagesOf({ config, disk, faults }: Scenario): NodePeriod[] {
-  return faults.flatMap((fault) => {
-    if (!("node" in fault)) return [];
-    const slowStoreMs = fault.kind === "disk-slow"
-      ? 5 * fault.factor * parseDistribution(disk.store).mean()
-      : 0;
-    const blocksSaves = fault.kind === "disk-full" ||
-      (fault.kind === "hold" && fault.what.startsWith("save")) ||
-      (fault.kind === "disk-failing" && fault.probability > 0.2);
-    if (!blocksSaves && slowStoreMs < config.patienceMs) return [];
-    // A store that begins just before the end of a `disk-slow` fault is still slow.
-    const to = usOf(endOf(fault)) + Math.min(OPERATION_US_MAX, usOf(slowStoreMs)) + 1;
+function saveOutagesOf(scenario: Scenario): NodePeriod[] {
+  return scenario.faults.flatMap((fault) => {
+    if (!isInGroup(fault, "health") && fault.kind !== "hold") return [];
+    const lingersMs = saveOutageAfterMs(fault, scenario);
+    if (lingersMs === null) return [];
+    const to = usOf(endOf(fault)) + Math.min(OPERATION_US_MAX, usOf(lingersMs)) + 1;
     return [{ node: fault.node, from: usOf(fault.atMs), to }];
   });
+}
+
+/**
+ * Returns for how long after its end the fault still keeps its node from saving, in ms. Returns
+ * null if the node can save in spite of the fault.
+ */
+function saveOutageAfterMs(
+  fault: FaultWith<{ group: "health" }> | HoldFault,
+  { config, disk }: Scenario,
+): number | null {
+  switch (fault.kind) {
+    case "disk-slow": {
+      // A store that begins just before the end of the fault is still slow.
+      const slowStoreMs = 5 * fault.factor * parseDistribution(disk.store).mean();
+      return slowStoreMs < config.patienceMs ? null : slowStoreMs;
+    }
+    case "disk-full":
+      return 0;
+    case "disk-failing":
+      return fault.probability > 0.2 ? 0 : null;
+    case "hold":
+      return fault.what.startsWith("save") ? 0 : null;
+    case "slow-node":
+    case "key-limit":
+      return null;
+  }
 }

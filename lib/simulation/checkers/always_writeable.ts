@@ -21,7 +21,9 @@
  * of the key is damaged: until that record is repaired, the client has to ask another node.
  */
 import { parseDistribution, parseLegs, type Shape } from "../../random/latency.ts";
-import { CLIENTS, endOf, type Fault, type FaultKind } from "../../faults/faults.ts";
+import { FAULTS } from "../../faults/fault_table.ts";
+import { isInGroup } from "../../faults/fault_traits.ts";
+import { CLIENTS, endOf, type Fault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import type { RunRecord } from "../record/run_record.ts";
 import type { Scenario } from "../scenario/scenario.ts";
@@ -30,15 +32,6 @@ import { OPERATION_US_MAX } from "../world/disk_operations.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
 import { ZoneLatency } from "../../random/zone_latency.ts";
 
-/**
- * The kinds of faults that stop processes, or wipe or slow their disks. They leave the network
- * undisturbed.
- */
-export const CALM_FAULTS: readonly FaultKind[] = ["crash", "kill", "restart", "wipe", "disk-slow"];
-/** The kinds of faults that hinder a running node. A sloppy quorum must still accept writes. */
-export const OBSTACLES: readonly FaultKind[] = ["pause", "disk-full"];
-export const CUTS: readonly FaultKind[] = ["partition", "partition-oneway"];
-export const WRITEABLE_FAULTS: readonly FaultKind[] = [...CALM_FAULTS, ...OBSTACLES, ...CUTS];
 /** The number of gossip rounds within which all peers hear from a node that has come back. */
 export const RECOVERY_ROUNDS = 10;
 const ALLOWED_REASONS = ["too-many-siblings", "overloaded", "invalid", "record-damaged", "gave up"];
@@ -51,9 +44,10 @@ export const alwaysWriteable: Checker = {
     "coordinator is frozen, slow or cut off: also an owner that it was forwarded to",
   asserted: always,
   check({ scenario, history, record }) {
-    if (!hasOnly(scenario, WRITEABLE_FAULTS) || !isFast(scenario)) {
-      return { examined: 0, findings: [] };
-    }
+    const isExcused = scenario.faults.some(({ kind }) =>
+      FAULTS[kind].checks.writeable === "excused"
+    );
+    if (isExcused || !isFast(scenario)) return { examined: 0, findings: [] };
     const findings: Finding[] = [];
     let examined = 0;
     for (const operation of history.operations) {
@@ -73,15 +67,14 @@ export const alwaysWriteable: Checker = {
 };
 
 /**
- * True if quorums are sloppy, the scenario has only `CALM_FAULTS`, and apart from those faults
- * messages and disks are fast.
+ * True if quorums are sloppy, the table of faults calls all of the scenario's faults `calm`, and
+ * apart from those faults messages and disks are fast.
  */
 export function isCalm(scenario: Scenario): boolean {
-  return scenario.config.sloppy && hasOnly(scenario, CALM_FAULTS) && isFast(scenario);
-}
-
-function hasOnly({ faults }: Scenario, kinds: readonly FaultKind[]): boolean {
-  return faults.every((fault) => kinds.includes(fault.kind));
+  const hasCalmFaults = scenario.faults.every(({ kind }) =>
+    FAULTS[kind].checks.writeable === "calm"
+  );
+  return scenario.config.sloppy && hasCalmFaults && isFast(scenario);
 }
 
 /**
@@ -130,7 +123,7 @@ function shouldSucceed(
   const owners = initialRing?.primariesOfKey(key) ?? [];
   const replicas = options.sloppy ? nodes.map(({ id }) => id) : owners;
   if (faults.length === 0) return replicas.length >= options.w;
-  const stopped = faults.filter((fault) => "downMs" in fault || fault.kind === "restart");
+  const stopped = faults.filter((fault) => isInGroup(fault, "outage"));
   if (stopped.some((fault) => changesDuring(fault, startedAt, endedAt))) return false;
   const slow = nodesOf(faults.filter((fault) => isSilentDuring(fault, startedAt, endedAt)));
   const down = nodesOf(stopped.filter((fault) => isActiveAt(fault, startedAt)));
@@ -186,11 +179,12 @@ function mayAwaitPeers(node: string, at: number, { faults, config }: Scenario): 
   const since = at - usOf(config.patienceMs) - DETECTION_US;
   return own.some(({ kind }) => kind === "wipe") &&
     own.some((fault) =>
-      ("downMs" in fault || fault.kind === "restart" || fault.kind === "pause") &&
+      (isInGroup(fault, "outage") || fault.kind === "pause") &&
       overlaps(fault, since, at)
     ) &&
     faults.some((fault) =>
-      isSilentDuring(fault, since, at) || (CUTS.includes(fault.kind) && overlaps(fault, since, at))
+      isSilentDuring(fault, since, at) ||
+      (FAULTS[fault.kind].symptom === "cut" && overlaps(fault, since, at))
     );
 }
 
@@ -288,7 +282,7 @@ function isSilentDuring(fault: Fault, from: number, to: number): boolean {
 }
 
 function isFullDuring(fault: Fault, from: number, to: number): boolean {
-  return fault.kind === "disk-full" && overlaps(fault, from, to);
+  return FAULTS[fault.kind].symptom === "no-room" && overlaps(fault, from, to);
 }
 
 function overlaps(fault: Fault, from: number, to: number): boolean {

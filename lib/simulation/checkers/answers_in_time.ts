@@ -6,7 +6,9 @@
  * A request is skipped if a fault hit its node or the clients' links meanwhile. A faulty disk is no
  * excuse, since an error needs no disk. `always_writeable.ts` says when a put must also succeed.
  */
-import { CLIENTS, endOf, type Fault, isLinkFault } from "../../faults/faults.ts";
+import { FAULTS } from "../../faults/fault_table.ts";
+import { isLinkFault } from "../../faults/fault_traits.ts";
+import { CLIENTS, endOf, type Fault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
@@ -38,9 +40,8 @@ function affects(fault: Fault, operation: Operation): boolean {
   const begins = usOf(fault.atMs);
   const ends = usOf(endOf(fault));
   if (begins > operation.endedAt || ends < operation.startedAt) return false;
-  if (fault.kind === "accept-loss" || fault.kind === "key-limit") return false;
-  if (fault.kind === "hold" || fault.kind === "repair") return false;
-  if (!isLinkFault(fault)) return fault.node === operation.node && !fault.kind.startsWith("disk-");
+  if (!FAULTS[fault.kind].checks.excusesSilence) return false;
+  if (!isLinkFault(fault)) return "node" in fault && fault.node === operation.node;
   const isNamed = (names: readonly string[] | undefined) => names?.includes(CLIENTS) ?? false;
   if (fault.kind === "partition") return fault.groups.some(isNamed);
   return isNamed(fault.from) || isNamed(fault.to);

@@ -11,7 +11,9 @@
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { parseDistribution, parseLegs } from "../../random/latency.ts";
-import { clocksMs, endOf, type Fault } from "../../faults/faults.ts";
+import { FAULTS } from "../../faults/fault_table.ts";
+import { clocksMs } from "../../faults/fault_traits.ts";
+import { endOf, type Fault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import type { CopyLog, Gap } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
@@ -158,7 +160,7 @@ export function isRefillOverdue(key: string, at: number, evidence: Evidence): bo
  * block the call.
  */
 function delayMsOf(fault: Fault, diskMs: number): number {
-  if (fault.kind.startsWith("clock") || fault.kind === "duplicate") return 0;
+  if (!FAULTS[fault.kind].checks.excusesSlowRefill) return 0;
   if ("legs" in fault && fault.legs?.join() === "W") return 0;
   if (fault.kind === "delay") return 2 * parseDistribution(fault.latency).mean();
   if (fault.kind === "reorder") return 2 * fault.byMs;

@@ -14,6 +14,7 @@
  * know that it lacks something.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
+import { FAULTS } from "../../faults/fault_table.ts";
 import { endOf } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import { type Operation, precedes } from "../workload/history.ts";
@@ -135,7 +136,7 @@ function wasRefusing(node: string, read: Operation, evidence: Evidence): boolean
   const { key, startedAt, endedAt } = read;
   const isFull = endedAt < healedAt &&
     scenario.faults.some((fault) =>
-      (fault.kind === "disk-full" || fault.kind === "key-limit") && fault.node === node &&
+      FAULTS[fault.kind].symptom === "no-room" && "node" in fault && fault.node === node &&
       usOf(fault.atMs) < startedAt && usOf(endOf(fault)) > endedAt
     );
   if (!isFull || record.tombstones.has(key)) return false;

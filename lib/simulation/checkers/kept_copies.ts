@@ -15,7 +15,7 @@
  * A hint is a promise of a further copy, so it may end only when its target has the record.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
-import { clocksMs } from "../../faults/faults.ts";
+import { clocksMs } from "../../faults/fault_traits.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import { plural } from "../../text/format.ts";
 import type { Operation } from "../workload/history.ts";

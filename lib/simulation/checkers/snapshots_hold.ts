@@ -17,7 +17,8 @@
  */
 import { W_MIN } from "../../dynamo/recovery/doubts.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
-import { type Fault, FAULTS } from "../../faults/faults.ts";
+import { mayDestroy } from "../../faults/fault_traits.ts";
+import type { Fault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
 import type { Snapshot } from "../world/world.ts";
@@ -82,7 +83,9 @@ export const snapshotsHold: Checker = {
  */
 export function restoresIn({ record, scenario: { faults, nodes } }: Evidence): Restore[] {
   const isHit = (id: NodeId, atMs: number): boolean =>
-    faults.some((each) => each.atMs === atMs && destroys(each) && each.node === id);
+    faults.some((each) =>
+      each.atMs === atMs && mayDestroy(each) && "node" in each && each.node === id
+    );
   const groups = [...Map.groupBy(record.snapshots, ({ fault }) => fault.atMs)]
     .filter(([atMs]) => nodes.every(({ id }) => isHit(id, atMs)));
   const times = groups.map(([atMs]) => usOf(atMs));
@@ -92,10 +95,6 @@ export function restoresIn({ record, scenario: { faults, nodes } }: Evidence): R
     const since = times.findLast((at) => at < last) ?? 0;
     return { snapshots, first, last, at: usOf(atMs), since, until: times[i + 1] ?? Infinity };
   });
-}
-
-function destroys(fault: Fault): fault is Fault & { node: NodeId } {
-  return FAULTS[fault.kind].destroys || (fault.kind === "kill" && fault.torn > 0);
 }
 
 /**
@@ -108,7 +107,9 @@ function unreliableNodes(restores: readonly Restore[], { scenario }: Evidence): 
       .flatMap(({ fault, disk }) => disk.state === null ? [] : fault),
   );
   return new Set(
-    scenario.faults.flatMap((each) => destroys(each) && !own.has(each) ? each.node : []),
+    scenario.faults.flatMap((each) =>
+      mayDestroy(each) && "node" in each && !own.has(each) ? each.node : []
+    ),
   );
 }
 

@@ -13,15 +13,14 @@ import type { Task } from "../world/tasks.ts";
 import { Holds } from "./holds.ts";
 import { applyFaults, type Backup, putBack, restartAround } from "./machine_changes.ts";
 import { FaultTally } from "./fault_tally.ts";
-import {
-  type Fault,
-  type FaultKind,
-  type Held,
-  isLinkFault,
-  isMembershipFault,
-  type MachineFault,
-  type MembershipFault,
-  type RestoreFault,
+import type { FaultWith } from "../../faults/fault_table.ts";
+import { isLinkFault, isMembershipFault } from "../../faults/fault_traits.ts";
+import type {
+  Fault,
+  Held,
+  MachineFault,
+  MembershipFault,
+  RestoreFault,
 } from "../../faults/faults.ts";
 import { ruleOf, usOf } from "../../faults/link_rules.ts";
 import { copyFields } from "../../copy_fields.ts";
@@ -33,13 +32,16 @@ import { copyFields } from "../../copy_fields.ts";
 const LEFT_CHECK_MS = 20;
 
 type Newcomer = Omit<Extract<MembershipAct, { kind: "join" }>, "kind">;
+/** A fault that has an end. A `leave` with `ends` is active until its machine is switched off. */
+type ActiveFault = Extract<Fault, { forMs: number } | { downMs: number } | { kind: "leave" }>;
+type Leave = Extract<Fault, { kind: "leave" }>;
 
 export class FaultDriver {
   /** Counts the rare situations that an operator's mistakes have led to, for `sometimes.ts`. */
   readonly reached = { diskReturned: 0, halfFilledReturned: 0, ownerReadmitted: 0 };
   readonly holds = new Holds();
   /** The active faults, by fault number. */
-  private readonly faults = new Map<number, Fault>();
+  private readonly faults = new Map<number, ActiveFault>();
   /** The disk backups that have been taken, by the `restore` fault that will put each in place. */
   private readonly backups = new Map<RestoreFault, Backup>();
   /** The disks that `unmount` faults have taken away for now, by fault number. */
@@ -103,10 +105,10 @@ export class FaultDriver {
     if (!this.closed) this.backups.set(fault, { disk: disk.clone(), at: world.now });
   }
 
-  /** Records that the machine's active faults of these kinds have taken effect. */
-  markEffective({ id }: Machine, kinds: readonly FaultKind[]): void {
+  /** Records that those of the machine's active faults that pass the test have taken effect. */
+  markEffective({ id }: Machine, hasActed: (fault: Fault) => boolean): void {
     for (const [faultNumber, fault] of this.faults) {
-      if (kinds.includes(fault.kind) && "node" in fault && fault.node === id) {
+      if ("node" in fault && fault.node === id && hasActed(fault)) {
         this.tally.tookEffect(faultNumber);
       }
     }
@@ -121,7 +123,7 @@ export class FaultDriver {
   /** Ends the fault with this number. Does nothing if healing has already ended it. */
   lift(world: World, faultNumber: number): void {
     const fault = this.faults.get(faultNumber);
-    if (fault === undefined || fault.kind === "accept-loss") return;
+    if (fault === undefined) return;
     this.faults.delete(faultNumber);
     if (isLinkFault(fault)) {
       world.router.liftRule(faultNumber);
@@ -158,6 +160,7 @@ export class FaultDriver {
         machine.clockOffsetUs -= usOf(fault.byMs);
         break;
       default:
+        fault satisfies FaultWith<{ group: "health" }>;
         applyFaults(machine, this.faults.values());
     }
     world.tracer?.acted?.(world.now, `${fault.kind} of ${machine.id} ends`, fault);
@@ -178,8 +181,8 @@ export class FaultDriver {
   }
 
   /**
-   * Begins a fault on one machine. Returns true if the fault has taken effect at once. A lasting
-   * fault may take effect later: see {@link markEffective}.
+   * Begins a fault on one machine. Returns true if the fault has taken effect at once. Otherwise a
+   * run does not report the fault, unless {@link markEffective} is called where it first acts.
    */
   private beginOnMachine(world: World, faultNumber: number, fault: MachineFault): boolean {
     const machine = world.machine(world.indexOf(fault.node));
@@ -224,11 +227,8 @@ export class FaultDriver {
         machine.clockOffsetUs = Math.max(CLOCK_START_US / 10, set);
         return isUsed;
       }
-      case "slow-node":
-      case "disk-slow":
-      case "disk-failing":
-      case "disk-full":
-      case "key-limit":
+      default:
+        fault satisfies FaultWith<{ group: "health" }>;
         applyFaults(machine, this.faults.values());
         return false;
     }
@@ -270,10 +270,12 @@ export class FaultDriver {
         request({ act: { kind: "replace", node, ...successor }, removedDataId });
         break;
       }
+      default:
+        fault satisfies never;
     }
   }
 
-  private endLater(world: World, faultNumber: number, fault: MembershipFault): void {
+  private endLater(world: World, faultNumber: number, fault: Leave): void {
     this.faults.set(faultNumber, fault);
     liftAfter(world, LEFT_CHECK_MS, faultNumber);
   }
@@ -283,12 +285,7 @@ export class FaultDriver {
    * has left. Otherwise polls again later. A finished leave promises that no data is lost, so the
    * budget excuses nothing for this disk.
    */
-  private endIfLeft(
-    world: World,
-    faultNumber: number,
-    fault: MembershipFault,
-    machine: Machine,
-  ): void {
+  private endIfLeft(world: World, faultNumber: number, fault: Leave, machine: Machine): void {
     const running = world.machines.flatMap(({ replica }) => replica ?? []);
     const hasLeft = running.length > 1 &&
       running.every(({ membership }) => membership.memberStatus(machine.id) === "left");

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { kindsWith } from "../../faults/fault_table.ts";
 import { runScenario } from "../run.ts";
 import { parseScenario } from "../scenario/scenario.ts";
+import { faultsFor } from "../scenario/swarm.ts";
 
 /**
  * Returns the counts of effective faults in a run of four nodes, with a put after 0.5 s and a get
@@ -66,4 +68,20 @@ Deno.test("faults: of two that overlap, the second counts if it adds something",
   assert.deepEqual(counted(crash, { ...crash, atMs: 500, downMs: 10 }), { crash: 1 });
   const full = { kind: "disk-full", atMs: 400, node: "n2", forMs: 300 };
   assert.deepEqual(counted(full, { ...full, kind: "key-limit" }), { "disk-full": 1 });
+});
+
+Deno.test("faults: every kind but a change of members is reported by a busy run that has it", () => {
+  const isReported = (kind, seed) => {
+    const calm = parseScenario({
+      seed,
+      nodes: 4,
+      config: { partitions: 8, gossipIntervalMs: 100, antiEntropyIntervalMs: 500, timeoutMs: 200 },
+      workload: { operations: 100, keys: 100 },
+    });
+    const faults = faultsFor(calm, [kind]);
+    return kind in runScenario(parseScenario({ ...calm, faults })).faults;
+  };
+  const unreported = kindsWith(({ group }) => group !== "membership")
+    .filter((kind) => ![1, 2, 3].some((seed) => isReported(kind, seed)));
+  assert.deepEqual(unreported, []);
 });

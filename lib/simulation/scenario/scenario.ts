@@ -10,10 +10,10 @@ import { FAN_OUTS } from "../../dynamo/repair/merkle.ts";
 import type { RingMember } from "../../dynamo/ring/ring_state.ts";
 import { type ClusterConfig, clusterConfig, ConfigError } from "../../dynamo/types/config.ts";
 import { KNOBS, type Knobs } from "../../dynamo/types/knobs.ts";
+import { clocksMs } from "../../faults/fault_traits.ts";
 import {
   BYTES_PER_SECOND_MAX,
   CLOCK_OFFSET_MS_MAX,
-  clocksMs,
   DURATION_MS_MAX,
   type Fault,
   FAULTS_MAX,

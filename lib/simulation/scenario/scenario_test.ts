@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ScenarioError } from "../../config/fields.ts";
 import { ConfigError } from "../../dynamo/types/config.ts";
-import { FAULT_KINDS } from "../../faults/faults.ts";
+import { FAULT_KINDS } from "../../faults/fault_table.ts";
 import { formatScenario, parseScenario, parseScenarioText } from "./scenario.ts";
 import { swarmScenario } from "./swarm.ts";
 

@@ -11,11 +11,11 @@ import { PARTITIONINGS } from "../../dynamo/ring/ring_state.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import { type ClusterConfig, COORDINATOR_CHOICES } from "../../dynamo/types/config.ts";
 import { pick, shuffled } from "../../dynamo/types/random.ts";
-import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind, FAULTS } from "../../faults/faults.ts";
+import { FAULT_KINDS, FAULTS, kindsWith } from "../../faults/fault_table.ts";
+import { CLIENTS, type Fault, type FaultKind } from "../../faults/faults.ts";
 import { parseDistribution, parseLegs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { aimedRun } from "../aim/aimed_run.ts";
-import { CALM_FAULTS, CUTS, OBSTACLES } from "../checkers/always_writeable.ts";
 import { Run, type RunOptions } from "../run.ts";
 import { type Act, ACTS } from "../workload/workload_plan.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
@@ -81,8 +81,7 @@ export interface SwarmLimits {
  * The kinds of faults that scattered runs draw by default. The other kinds occur in aimed runs, or
  * if `kinds` asks for them.
  */
-const SCATTERED_KINDS = FAULT_KINDS
-  .filter((kind) => !["unmount", "key-limit", "accept-loss", "hold", "repair"].includes(kind));
+const SCATTERED_KINDS = kindsWith(({ drawn }) => drawn.scattered !== "on-request");
 
 /** The most operations of a normal scattered run, so that it takes only a few milliseconds. */
 const OPERATIONS_MAX = 240;
@@ -148,12 +147,13 @@ function drawScattered(
   const load = drawLoad(random.child("load"), shape, story);
   const faults = drawFaults(random.child("faults"), shape, load, {
     ...limits,
-    ...(calm ? { kinds: kinds.filter((kind) => CALM_FAULTS.includes(kind)) } : {}),
+    ...(calm ? { kinds: kinds.filter((kind) => FAULTS[kind].checks.writeable === "calm") } : {}),
   }, story);
   if (calm && chance(random.child("has obstacles"), 0.5)) {
-    const obstacles = kinds.filter((kind) => OBSTACLES.includes(kind));
+    const hindering = kinds.filter((kind) => FAULTS[kind].checks.writeable === "obstacle");
+    const cuts = hindering.filter((kind) => FAULTS[kind].symptom === "cut");
+    const obstacles = hindering.filter((kind) => !cuts.includes(kind));
     faults.push(...drawFaults(random.child("obstacles"), shape, load, { kinds: obstacles }));
-    const cuts = kinds.filter((kind) => CUTS.includes(kind));
     faults.push(...drawFaults(random.child("cuts"), shape, load, { kinds: cuts }));
   }
   return parseScenario({

@@ -1,5 +1,6 @@
 /** Draws a random fault of a given kind, at a random time of a run. */
 import { below, pick, shuffled } from "../../dynamo/types/random.ts";
+import { FAULTS } from "../../faults/fault_table.ts";
 import { CUT_MODES, type Fault, type FaultKind, type Links } from "../../faults/faults.ts";
 import { MESSAGE_LEGS } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
@@ -43,17 +44,6 @@ export function plainDice(
   return { random, nodes, ends: nodes, fragile: [], spares: [], ...never, horizonMs };
 }
 
-/** The kinds of faults that cause ranges to be copied between nodes. */
-const CHANGES: readonly FaultKind[] = [
-  "join",
-  "leave",
-  "remove",
-  "replace",
-  "return",
-  "wipe",
-  "restore",
-];
-
 /**
  * Draws changes of members and disks, and a few faults of other kinds. Ranges move during only a
  * small part of a run, which faults at random times mostly miss. So most of these faults begin
@@ -61,7 +51,8 @@ const CHANGES: readonly FaultKind[] = [
  */
 export function drawChurn(kinds: readonly FaultKind[], dice: FaultDice): Fault[] {
   const { random } = dice;
-  const chosen = kinds.filter((kind) => random.float() < (CHANGES.includes(kind) ? 0.7 : 0.2))
+  const shareOf = (kind: FaultKind): number => FAULTS[kind].drawn.scattered === "churn" ? 0.7 : 0.2;
+  const chosen = kinds.filter((kind) => random.float() < shareOf(kind))
     .flatMap((kind) => Array<FaultKind>(integer(random, 1, 3)).fill(kind));
   const faults: Fault[] = [];
   for (const kind of shuffled(random, chosen)) {

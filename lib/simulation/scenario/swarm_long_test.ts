@@ -1,6 +1,6 @@
 /** Runs the fuzzer on a small fixed set of seeds. `deno task fuzz` runs more seeds. */
 import assert from "node:assert/strict";
-import { FAULT_KINDS } from "../../faults/faults.ts";
+import { FAULT_KINDS } from "../../faults/fault_table.ts";
 import { SOMETIMES_NAMES } from "../report/sometimes.ts";
 import { addOutcome, emptySummary, fuzzSeed } from "./fuzz.ts";
 

@@ -5,7 +5,8 @@
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { pick } from "../../dynamo/types/random.ts";
-import { type Fault, FAULT_KINDS, FAULTS } from "../../faults/faults.ts";
+import { kindsWith } from "../../faults/fault_table.ts";
+import type { Fault } from "../../faults/faults.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { drawSettings, QUORUMS } from "../aim/aimed_run.ts";
 import { OPERATION_US_MAX } from "../world/disk_operations.ts";
@@ -24,8 +25,8 @@ const RESTORE_MS = 5_000;
  * The kinds of faults that destroy no data and change no membership. Clock faults are left out too,
  * because the nodes' clocks must tell which of two restores is the later.
  */
-const MILD = FAULT_KINDS.filter((kind) =>
-  !FAULTS[kind].destroys && !["membership", "clock"].includes(FAULTS[kind].group)
+const MILD = kindsWith(({ destroys, group }) =>
+  !destroys && group !== "membership" && group !== "clock"
 );
 
 export function drawSnapshots(

@@ -4,7 +4,7 @@
  * mistake.
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
-import { isMembershipFault } from "../../faults/faults.ts";
+import { isMembershipFault } from "../../faults/fault_traits.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
 import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
 import { Ring } from "../../dynamo/ring/ring.ts";

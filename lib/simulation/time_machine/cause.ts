@@ -10,7 +10,8 @@
  */
 import { ScenarioError } from "../../config/fields.ts";
 import { ConfigError } from "../../dynamo/types/config.ts";
-import { CLIENTS, endOf, type Fault, FAULTS } from "../../faults/faults.ts";
+import { isInGroup, isRemoval, memberChangeOf } from "../../faults/fault_traits.ts";
+import { CLIENTS, endOf, type Fault } from "../../faults/faults.ts";
 import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import { operationsOf } from "../scenario/script.ts";
 import type { Operation } from "../workload/history.ts";
@@ -283,7 +284,7 @@ function reshuffled(scenario: Scenario, atMs: number, reads: number): Scenario {
 /** Returns the faults that had begun by the end of the anomaly, the most suspect first. */
 function begunFaults({ faults }: Scenario, { from, to }: Anomaly): readonly Fault[] {
   const weightOf = (fault: Fault) => {
-    const isForGood = fault.kind === "remove" || fault.kind === "replace" || fault.kind === "leave";
+    const isForGood = memberChangeOf(fault).goes !== undefined;
     const endedAt = isForGood ? Infinity : endOf(fault) * 1_000;
     // Recent faults are the most suspect. Among equally recent ones, a fault on a node comes first.
     const nodeBonus = "node" in fault ? 1 : 0;
@@ -303,14 +304,12 @@ function begunFaults({ faults }: Scenario, { from, to }: Anomaly): readonly Faul
 function suspectsOf(scenario: Scenario, anomaly: Anomaly): readonly Fault[] {
   const begun = begunFaults(scenario, anomaly);
   // Removed nodes are included, because they may have been owners although no request asked them.
-  const gone = begun.flatMap((fault) =>
-    fault.kind === "remove" || fault.kind === "replace" ? fault.node : []
-  );
+  const gone = begun.filter(isRemoval).map(({ node }) => node);
   return begun.filter((fault) => touches(fault, [...anomaly.nodes, ...gone]));
 }
 
 function touches(fault: Fault, nodes: readonly string[]): boolean {
-  if (FAULTS[fault.kind].group === "membership" || fault.kind === "accept-loss") return true;
+  if (isInGroup(fault, "membership")) return true;
   if ("node" in fault) return nodes.includes(fault.node);
   const ends = fault.kind === "partition" ? [fault.groups.flat()] : [fault.from, fault.to];
   return ends.every((ids) => ids?.some((id) => id === CLIENTS || nodes.includes(id)) ?? true);

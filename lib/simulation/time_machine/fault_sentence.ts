@@ -48,6 +48,7 @@ function capitalized(fault: Fault, text: string): string {
 }
 
 function whatEnds(fault: Fault): string {
+  if (!("forMs" in fault)) return `this is over: ${whatHappens(fault)}`;
   switch (fault.kind) {
     case "loss":
     case "clog":
@@ -80,8 +81,6 @@ function whatEnds(fault: Fault): string {
       return `${fault.node} restarts with its own disk`;
     case "clock-skew":
       return `the clock of ${fault.node} is no longer ${fault.byMs < 0 ? "behind" : "ahead"}`;
-    default:
-      return `this is over: ${whatHappens(fault)}`;
   }
 }
 

@@ -7,7 +7,7 @@ import type { Evidence, Finding } from "../checkers/checker.ts";
 import { noLostWrite } from "../checkers/no_lost_write.ts";
 import type { Operation } from "../workload/history.ts";
 import type { Recorder } from "./recorder.ts";
-import { type FaultKind, FAULTS } from "../../faults/faults.ts";
+import { FAULTS } from "../../faults/fault_table.ts";
 
 interface Loss extends Finding {
   readonly kind: "lost" | "returned";
@@ -25,11 +25,6 @@ interface Store {
   readonly at: number;
   readonly writes: readonly number[];
 }
-
-/**
- * The kinds of faults that stop a process, and so lose the writes that it has not yet committed.
- */
-const STOPS: readonly FaultKind[] = ["crash", "kill", "restart"];
 
 /**
  * Returns one entry for each write that was lost or came back, even if the guarantees allow that.
@@ -66,7 +61,10 @@ export function lossesOf({ steps }: Recorder, evidence: Evidence, healedAt: numb
         if (since === undefined) return [];
         const isDurable = record.committedAt(put.id, evidence.nodes.indexOf(node)) !== undefined;
         const faults = scenario.faults.filter((each) => "node" in each && each.node === node)
-          .filter(({ kind }) => FAULTS[kind].destroys || !isDurable && STOPS.includes(kind))
+          // An outage loses the writes that the process has not yet committed.
+          .filter(({ kind }) =>
+            FAULTS[kind].destroys || !isDurable && FAULTS[kind].group === "outage"
+          )
           .map(({ atMs }) => Math.round(atMs * 1_000)).filter((at) => at >= since);
         return Math.min(stores[last + 1]?.at ?? Math.max(since, healedAt), ...faults);
       });

@@ -3,6 +3,7 @@
  * that a client would notice.
  */
 import { labelOf } from "../checkers/checker.ts";
+import { isOrderlyChange } from "../../faults/fault_traits.ts";
 import type { Evidence } from "../checkers/mod.ts";
 import { staleReads } from "../checkers/quorum_reads.ts";
 import type { Operation } from "../workload/history.ts";
@@ -162,7 +163,7 @@ function markOfNote(note: RecordedNote): Mark[] {
     if (fault === null || text !== faultSentence(fault)) return [];
     return [{
       at,
-      kind: ["join", "return", "leave"].includes(fault.kind) ? "change" : "fault",
+      kind: isOrderlyChange(fault) ? "change" : "fault",
       text,
       node: "node" in fault ? fault.node : null,
       operations: [],

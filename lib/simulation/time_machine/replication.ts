@@ -5,6 +5,7 @@
 import type { RingState } from "../../dynamo/ring/ring_state.ts";
 import { lastIndexWhere } from "../../dynamo/util/search.ts";
 import { sameDot, type Version } from "../../dynamo/versions/versions.ts";
+import { memberChangeOf } from "../../faults/fault_traits.ts";
 import type { Fault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
@@ -120,11 +121,8 @@ function changesOf(timeline: Timeline): RingChange[] {
 
 /** Returns how often the scenario has ordered the member's join, or its departure, by `at`. */
 function ordersOf({ faults }: Scenario, member: string, isJoin: boolean, at: number): number {
-  const isOrder = (fault: Fault): boolean => {
-    if (fault.kind === "replace") return member === (isJoin ? fault.by : fault.node);
-    if (fault.kind === "join" || fault.kind === "return") return isJoin && fault.node === member;
-    return (fault.kind === "leave" || fault.kind === "remove") && !isJoin && fault.node === member;
-  };
+  const isOrder = (fault: Fault): boolean =>
+    memberChangeOf(fault)[isJoin ? "comes" : "goes"] === member;
   return faults.filter((fault) => isOrder(fault) && usOf(fault.atMs) <= at).length;
 }
 

@@ -288,7 +288,7 @@ export function differAt(one: Scenario, other: Scenario): number {
   if (JSON.stringify(settingsOf(one)) !== JSON.stringify(settingsOf(other))) return -Infinity;
   return Math.min(
     firstDifference(one.faults, other.faults, (fault) => {
-      const atMs = fault.kind === "restore" ? fault.atMs - fault.agoMs : fault.atMs;
+      const atMs = "agoMs" in fault ? fault.atMs - fault.agoMs : fault.atMs;
       return Math.round(atMs * 1_000);
     }),
     firstDifference(operationsOf(one), operationsOf(other), ({ atUs }) => atUs),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { FAULT_KINDS } from "../../faults/faults.ts";
+import { FAULT_KINDS } from "../../faults/fault_table.ts";
 import { parseScenario } from "../scenario/scenario.ts";
 import { operationsOf } from "../scenario/script.ts";
 import { faultsFor, swarmScenario } from "../scenario/swarm.ts";

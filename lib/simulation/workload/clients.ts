@@ -5,7 +5,7 @@
 import { mayServeElsewhere } from "../../dynamo/types/errors.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import { isStopped } from "../../faults/faults.ts";
+import { isStopped } from "../../faults/fault_traits.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { World } from "../world/world.ts";

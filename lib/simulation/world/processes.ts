@@ -6,10 +6,10 @@ import type { Effect, EffectSink, Event } from "../../dynamo/types/events.ts";
 import type { Guard } from "../../dynamo/types/guards.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
-import type { FaultKind } from "../../faults/faults.ts";
 import { heldAccess } from "../faults/holds.ts";
+import { hasAffected } from "../faults/machine_changes.ts";
 import { stepUsOf, whyQueueFull } from "./capacity.ts";
-import { type DiskOperation, type DiskWatcher, HEALTHY, NO_SPACE } from "./disk_operations.ts";
+import { type DiskOperation, type DiskWatcher, HEALTHY } from "./disk_operations.ts";
 import { fencePromised, notYetDurable, servedAsOwner } from "./durability.ts";
 import type { FaultHook } from "./fault_hook.ts";
 import { BACKLOG_MAX, type Machine, type Route } from "./machine.ts";
@@ -60,7 +60,7 @@ export class Processes {
     );
     hook?.replica?.(replica);
     world.tracer?.acted?.(world.now, `${machine.id} starts, boot ${machine.boot}`, null);
-    world.faults.markEffective(machine, ["clock-skew"]);
+    world.faults.markEffective(machine, ({ kind }) => kind === "clock-skew");
     this.stepLater(machine, { kind: "start" });
   }
 
@@ -136,7 +136,7 @@ export class Processes {
     const event = ready && arrived.kind === "timer" ? machine.takeQueuedTimer(arrived.id) : arrived;
     if (event.kind === "start") machine.listeningBoot = boot;
     if (machine.isPaused) {
-      world.faults.markEffective(machine, ["pause"]);
+      world.faults.markEffective(machine, ({ kind }) => kind === "pause");
       if (machine.backlog.length < BACKLOG_MAX) machine.backlog.push({ event, route });
       return;
     }
@@ -162,7 +162,7 @@ export class Processes {
   private enqueue(machine: Machine, event: Event, route: Route | null): void {
     const { world } = this;
     const stepUs = machine.stepUs + stepUsOf(world.capacity);
-    if (machine.stepUs > 0) world.faults.markEffective(machine, ["slow-node"]);
+    if (machine.stepUs > 0) world.faults.markEffective(machine, ({ kind }) => kind === "slow-node");
     const turn = Math.max(world.now, machine.freeAt);
     if (event.kind === "client" && route !== null) {
       // An event that left the queue in this very microsecond is not counted as waiting.
@@ -275,10 +275,7 @@ export class Processes {
           world.driver.witness?.storing?.(node, effect.record);
         }
         if (machine.disk.condition !== HEALTHY) {
-          world.faults.markEffective(
-            machine,
-            faultsShownBy(operation, machine.disk.condition.full),
-          );
+          world.faults.markEffective(machine, (fault) => hasAffected(fault, operation, machine));
         }
         const at = world.now + machine.disk.delayUs(operation);
         world.schedule(at, { kind: "disk", node, boot, operation });
@@ -359,13 +356,6 @@ export class Processes {
       world.schedule(world.now + waitUs, { kind: "renew-disk", node, boot });
     }
   }
-}
-
-/** Returns the kinds of faults that have affected this disk operation, if they are active. */
-function faultsShownBy({ failure }: DiskOperation, isFull: boolean): FaultKind[] {
-  if (failure === null) return ["disk-slow"];
-  if (failure !== NO_SPACE) return ["disk-slow", "disk-failing"];
-  return ["disk-slow", isFull ? "disk-full" : "key-limit"];
 }
 
 /**

@@ -361,7 +361,7 @@ export class Simulation implements World {
       const at = Math.round(ms * 1_000);
       if (at > after) this.queue.pushEarly(at, order, task);
     };
-    if (fault.kind === "restore") {
+    if ("agoMs" in fault) {
       add(fault.atMs - fault.agoMs, 2 * index, { kind: "backup", fault });
     }
     add(fault.atMs, 2 * index + 1, { kind: "fault", fault });

@@ -18,7 +18,7 @@ import type { Fence, Served } from "../record/register_log.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
 import type { Holds } from "../faults/holds.ts";
 import type { FaultTally } from "../faults/fault_tally.ts";
-import type { Fault, FaultKind, Held, RestoreFault } from "../../faults/faults.ts";
+import type { Fault, Held, RestoreFault } from "../../faults/faults.ts";
 import type { Capacity } from "./capacity.ts";
 import type { SimulatedDisk } from "./disk.ts";
 import type { Destroyed, DiskWatcher } from "./disk_operations.ts";
@@ -282,7 +282,7 @@ interface FaultControl {
    * the task's message or disk access.
    */
   holdsBack(task: Task, arrived: Held): boolean;
-  /** Records that the machine's active faults of these kinds have taken effect. */
-  markEffective(machine: Machine, kinds: readonly FaultKind[]): void;
+  /** Records that those of the machine's active faults that pass the test have taken effect. */
+  markEffective(machine: Machine, hasActed: (fault: Fault) => boolean): void;
   heal(world: World): void;
 }
