@@ -139,8 +139,8 @@ export class BootChecks {
     doubts.onPeerW(from, asked.w);
     this.noteLife(from, asked.life, asked.status);
     // Without gossip, the caller does not report its life again, so this node saves the life before
-    // it answers. With gossip, no life was recorded and the answer leaves at once: the caller takes
-    // no writes while it waits, and a full disk on this node must not prolong that wait.
+    // it answers. With gossip, or to an `unconfirmed` caller, the answer leaves at once: a
+    // restarted caller takes no writes while it waits, and a full disk must not prolong that wait.
     const isNoted = node.config.gossipIntervalMs === 0 && asked.status !== "unconfirmed";
     if (!isNoted || registry.isDurable) node.out.respond(request, reply);
     else registry.afterwards({ kind: "respond", request, reply });

@@ -96,7 +96,7 @@ export class Copying {
     this.review(start);
   }
 
-  /** Counts the missing disks that a range's copy has found, and ends it if no source is left. */
+  /** Counts the missing disks found by a range's copy, and ends the copy if no source is left. */
   private review(start: Position): void {
     const { recovery, registry, ring, out } = this.node;
     const copy = recovery.holdings.copies.get(start);
@@ -112,7 +112,10 @@ export class Copying {
     if (reason !== "refill") registry.save();
   }
 
-  /** Raises a doubt if W disks of the range are missing, counting those `seen` by other owners. */
+  /**
+   * Raises a doubt if the range's missing disks, including those `seen` by other owners, belong to
+   * at least `Doubts.smallestW` nodes.
+   */
   count(range: Interval, seen: readonly MissingDisk[]): void {
     const { boot: { self, incarnation, bootNumber }, recovery, registry, peers } = this.node;
     const missing = [...this.missingIn(range.start), ...seen];

@@ -28,7 +28,7 @@ const ERAS_BEHIND_MIN = 2;
 
 /** What a node has found out so far while it checks whether its disk is outdated. */
 interface Inquiry {
-  /** The membership as the peers report it, kept apart so that the disk keeps its own era. */
+  /** A separate membership that collects the peers' views, so that the disk keeps its own era. */
   readonly view: Membership;
   /** Each peer's last answer to a boot check. */
   readonly answers: Map<NodeId, BootAnswer>;
@@ -133,7 +133,10 @@ export class DiskAge {
     this.decide();
   }
 
-  /** Scans for a record if that is still needed, and tries again to decide the inquiry. */
+  /**
+   * Begins the scan that shows whether the disk has any record, if that scan is still needed. Also
+   * tries again to decide the inquiry, because a peer that has not answered may have been removed.
+   */
   advance(): void {
     const { inquiry } = this;
     if (inquiry?.hasRecords === null) inquiry.scan ??= this.node.out.scan("disk-age", {}, null, 1);

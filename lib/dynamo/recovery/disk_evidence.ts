@@ -17,7 +17,10 @@ export class DiskEvidence {
     private readonly driver: { on(event: TrustEvent): void },
   ) {}
 
-  /** Reports this disk as replaced if the membership shows that the node has had another disk. */
+  /**
+   * Reports a member's disk as replaced if the membership shows that the node has had another disk.
+   * If the node's entry names no directory, any disk that is not saved as settled is reported.
+   */
   judgeDirectory(): void {
     const { membership, boot, self, removal, recovery: { holdings } } = this.node;
     const entry = membership.entry(self);

@@ -13,7 +13,7 @@ import { isFilling, isTrusted, servingOf } from "./trust.ts";
 
 interface DiskKnowledge {
   readonly incarnation: number;
-  /** The disk's condition; undefined for a directory that has never belonged to a member. */
+  /** The disk's condition; undefined until the node first sets one, normally as a member. */
   readonly condition: DiskCondition | undefined;
 }
 
@@ -53,7 +53,7 @@ export class DiskStateKeeper {
    * Requests a save of the disk state. A new condition is written only after the membership
    * document, which holds the disk's age, its incomplete ranges and its fences. In the other order,
    * a crash between the two writes could leave a disk that is settled but has forgotten its fences.
-   * A founder's first disk skips the document if it has no unsaved change.
+   * A founder's first disk does not save the document again if the document is already durable.
    */
   save(change: Partial<DiskState>): void {
     const { wanted: earlier, node: { registry, recovery } } = this;

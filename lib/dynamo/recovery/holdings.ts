@@ -241,8 +241,8 @@ export class Holdings {
       removedDisks(membership, [id])[0] ??
         { id, ...lifeOfDirectory(membership.entry(id)?.member.dataId) };
     // If a part has fewer owners than before, some owner has gone without a successor, and the
-    // remaining owners copy the range. That includes a node that has just received it by a
-    // transfer.
+    // remaining owners copy the range. Even an owner that has just received the range by a transfer
+    // copies it again.
     const removedFrom = ({ had, isUncopied, copy }: Part): MissingDisk[] => [
       ...copy?.removed ?? [],
       ...!isUncopied && had.length > owners.length
@@ -261,11 +261,11 @@ export class Holdings {
     const reason = REASONS
       .find((each) => parts.some((part) => part.copy?.reason === each || needs[each](part)));
     if (reason === undefined) return;
-    // A copy keeps its progress only if the range and its owners are unchanged, because a new owner
-    // may hold writes that its predecessor lacked.
+    // A copy keeps its progress only if the new range lies within one old range and has the same
+    // owners. A new owner may hold writes that its predecessor lacked.
     const [{ had, copy }] = parts as [Part];
-    // The range counts as unchanged only if the copy also knows all present owners. Equal lists of
-    // owners are not enough:
+    // To keep its progress, a copy must also have all present owners among its `others`. Equal
+    // lists of owners in the old and the new ring are not enough:
     // 1. n1 refills. n2 is removed, so n1 drops n2 as a source and counts its disk as missing.
     // 2. n2 is admitted again on an empty disk before the range has moved.
     // 3. n2 no longer counts as removed. Unless n1 asks n2 again, n1 overlooks n2's missing disk.

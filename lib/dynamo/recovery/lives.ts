@@ -38,8 +38,8 @@ export function verdictOf(remembered: Life, boot: Boot): Verdict {
   const isSameDirectory = remembered.dataId === dataId;
   if (isSameDirectory && remembered.bootNumber === bootNumber) return "current";
   if (isSameDirectory && remembered.writes > writes) return "older";
-  // The disk records no earlier start. If the peer remembers an earlier start on this directory,
-  // the disk must be a copy from before that start.
+  // If the disk records no earlier start, but the peer remembers one on this directory, the disk
+  // must be a copy from before that start.
   if (previous === undefined) return isSameDirectory ? "older" : "unrelated";
   const isPrevious = isSameDirectory && remembered.bootNumber === previous.bootNumber;
   if (isPrevious) return "same";
@@ -167,7 +167,6 @@ export class PeerLives {
     return this.isChanged = true;
   }
 
-  /** Forgets the lives of all nodes that are not in `nodes`. */
   keepOnly(nodes: ReadonlySet<NodeId>): void {
     for (const lives of [this.lives, this.earlier]) {
       for (const id of lives.keys()) if (!nodes.has(id)) lives.delete(id);

@@ -11,8 +11,8 @@
  *
  * An epoch that n3 has not seen is not always new. If a lagging peer reports epoch 1 and another
  * peer then reports epoch 2, the lost fence may have been for epoch 2. So until all peers have
- * answered the roll call, n3 fences each higher epoch too. The exception is an epoch that n3 first
- * hears of after the range's register writer has answered: that epoch is certainly new.
+ * answered the roll call, n3 fences each higher epoch too, unless that epoch is certainly new: n3
+ * first hears of it after the range's register writer has answered, or has just begun it itself.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { Ring } from "../ring/ring.ts";

@@ -21,7 +21,10 @@ export function wasEverSettled(
   return condition === SETTLED || wasWhole === true;
 }
 
-/** True if an older release refilled the store but did not register it. It is refilled again. */
+/**
+ * True if an older release began to refill the store, and had not yet updated the node's membership
+ * entry (`registration.ts`). The refill of such a store begins again.
+ */
 export function isUnregistered({ refilled }: OlderFields): boolean {
   return refilled === true;
 }

@@ -56,8 +56,8 @@ export class Recovery {
    * - This disk was missing, and has handed its records back. Other missing disks may have writes
    *   that this disk lacks.
    * - A lost range has been copied from an owner on which it is complete.
-   * - The node started on a settled directory that turns out not to be its latest. An operator may
-   *   yet mount the right volume.
+   * - The node has started on a settled disk, but the membership names another directory. An
+   *   operator may yet mount the right volume.
    */
   returnedAt: Micros | undefined;
   /**
@@ -126,8 +126,8 @@ export class Recovery {
   }
 
   /**
-   * True if this disk may be on another timeline than its peers: the node waits for a restore, or a
-   * restore has abandoned the disk. The usual exchange of membership views stops meanwhile.
+   * True if this disk may be on another timeline than its peers: the node waits for a restore, or
+   * its disk is in the state `abandoned`. The usual exchange of membership views stops meanwhile.
    */
   get isApart(): boolean {
     return this.current.state === "restoring" || this.current.state === "abandoned";
@@ -161,17 +161,17 @@ export class Recovery {
   }
 
   /**
-   * True if no peer has answered the roll call in time, and the disk is not being filled with the
-   * range. The unconfirmed disk may then serve R = 1 reads (`requests/disk_limits.ts`).
+   * True if the unconfirmed disk may serve R = 1 reads of the range (`requests/disk_limits.ts`):
+   * the clients' wait is over, no peer has answered yet, and the range is not being filled.
    */
   mayAnswerAlone(start: Position): boolean {
     return this.current.state === "alone" && !this.holdings.isFilling(start);
   }
 
   /**
-   * The nodes that recovery waits for, sorted. While the disk is not trusted, these are the peers
-   * that have not answered the roll call. Once the disk is trusted, they are the owners from which
-   * ranges must still be copied.
+   * The nodes that recovery waits for, sorted. Until the disk is confirmed or its refill begins to
+   * copy, these are the peers that have not answered the roll call. After that, they are the owners
+   * from which ranges must still be copied.
    */
   get waitingFor(): NodeId[] {
     const { rollCall, holdings, membership: { peers } } = this;
@@ -287,9 +287,9 @@ export class Recovery {
 }
 
 /**
- * True if the initial configuration says that this is a founder's first disk, and the disk has
- * saved nothing about its own completeness. A configuration written by hand names no directories,
- * and so matches any disk.
+ * True if this seems to be a founder's first disk: the disk has saved nothing about its own
+ * completeness, and neither the initial configuration nor the membership names another directory.
+ * So a configuration that names no directories, such as one written by hand, matches any disk.
  */
 function isCalledFirst(boot: Found, { members }: InitialClusterConfig, known: Membership): boolean {
   const { self, dataId, membership: stored } = boot;
@@ -300,8 +300,8 @@ function isCalledFirst(boot: Found, { members }: InitialClusterConfig, known: Me
 
 function trustAtStart(boot: Found, membership: Membership, isFirst: boolean): Trust {
   const { self, dataId, condition, previous, membership: stored } = boot;
-  // A member's disk counts as used even without a condition, because it may be a backup that was
-  // taken during the member's first start, before any condition was saved.
+  // A member's disk that records an earlier start counts as used even without a saved condition. It
+  // may be a backup that was taken during the member's first start, before any condition was saved.
   const wasUsed = (condition !== undefined || membership.isActive(self)) &&
     (previous !== undefined || isUnremembered(boot));
   // A stored membership document does not prove that the disk knows the era: the host may have

@@ -139,8 +139,8 @@ export class RecoveryDriver {
   private announce(): void {
     const { node, disk } = this;
     this.gossipDriver.describe(disk.life, disk.status);
-    // No boot checks are sent while the roll call is `idle`. A new disk has nothing for peers to
-    // remember yet, and a used disk will report its life in the roll call.
+    // While the roll call is `idle`, the life needs no boot checks of its own. A new disk has
+    // nothing for peers to remember yet, and a used disk will report its life in the roll call.
     if (node.recovery.rollCall.state !== "idle") this.tellWithoutGossip(witnessesOf(node));
   }
 
@@ -239,7 +239,7 @@ export class RecoveryDriver {
 
   /**
    * Handles the end of a copy from one owner; `isMerged` is false if the copy has failed. A failed
-   * copy is not retried at once, which would be a busy loop, but by the next tick at the latest.
+   * copy is not retried at once, which would be a busy loop. The periodic tick retries it.
    */
   onCopied(transfer: RangeTransfer, owner: NodeId, isMerged: boolean): void {
     if (!isMerged) return this.node.recovery.holdings.onFailed(transfer.start, owner);

@@ -21,7 +21,7 @@ import { assert } from "../util/assert.ts";
  *
  * - `idle`: the node has had no reason to ask yet: its disk is new, or it waits for a restore.
  * - `blocking`: answers are missing, and clients wait for them, at most until the time `until`.
- * - `open`: answers are missing, and clients are served meanwhile.
+ * - `open`: answers are missing, but clients do not wait for them.
  * - `closed`: all peers have answered. A peer that joins later does not open the roll call again,
  *   but the start of a refill does.
  */
@@ -32,11 +32,12 @@ type State =
 export class RollCall {
   private current: State = { name: "idle" };
   /**
-   * The members that have answered a boot check since this node's start. Answers are recorded in
-   * every state, and are kept when the roll call opens again. Only `keepOnly` removes any.
+   * The members that have answered a boot check since this node's start, in any state of the roll
+   * call. The set is kept when the roll call opens again, and loses only nodes that cease to be
+   * members. The answers to a suspect or abandoned disk go to its inquiry instead (`disk_age.ts`).
    */
   private readonly heard = new Set<NodeId>();
-  /** True once any node has answered a boot check, even a former member, which `heard` omits. */
+  /** True once the roll call has any answer, even that of a former member, which `heard` omits. */
   private hasAnyAnswer = false;
 
   get state(): State["name"] {
@@ -83,7 +84,8 @@ export class RollCall {
   // Answers ---------------------------------------------------------------------------------------
 
   /**
-   * Records that some node has answered a boot check. Call this before merging that node's view.
+   * Records that some node has answered a boot check. Call this before merging that node's view,
+   * or `DiskAge.learnable` may drop the view's era.
    */
   noteAnswer(): void {
     this.hasAnyAnswer = true;

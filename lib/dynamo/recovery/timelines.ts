@@ -6,8 +6,8 @@
  * Each restore begins a *timeline*, named by the restore's era (`restore.ts`). Before the first
  * restore, the timeline is 0. `Outbox` adds the timeline to every request, and to the replies that
  * begin an exchange of views. A node learns nothing from an earlier timeline. A node that hears of
- * a later timeline abandons its disk, unless the disk is empty. A node on an empty disk adopts the
- * timeline from the answer to a boot check.
+ * a later timeline abandons its disk, unless the disk is empty or still waits for a restore. A node
+ * on an empty disk adopts the timeline from the answer to a boot check.
  */
 import { partOfId } from "../membership/membership_difference.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -77,7 +77,10 @@ export class Timelines {
     return !recovery.isApart && !out.guard("other-timeline", timeline !== membership.timeline);
   }
 
-  /** Abandons this disk if it is not empty and a peer's timeline began after the disk's era. */
+  /**
+   * Abandons this disk if it is not empty and a peer's timeline began after the disk's era. Has no
+   * effect while the node waits for a restore.
+   */
   judge(timeline: number): void {
     const { hasEmptyDisk, membership, out, self } = this.node;
     if (!out.guard("disk-abandoned", timeline > membership.era && !hasEmptyDisk)) return;

@@ -3,9 +3,9 @@
  * may be one of the R answers of a read. Quorums overlap only if replicas keep what they have
  * acknowledged, so a disk that may be an empty replacement or a backup must not be trusted.
  *
- * After a restart, a disk is trusted if no peer has reported a later one (`lives.ts`), and either
- * one peer remembers this disk or all peers have answered. A disk that is not the node's latest is
- * trusted for the ranges that it has copied again from the other owners (`holdings.ts`).
+ * After a restart, peers get a short time to report a later disk (`lives.ts`). If none does, the
+ * disk is trusted once one peer remembers it or all peers have answered. A disk that is not the
+ * node's latest is trusted for the ranges that it has copied again (`holdings.ts`).
  *
  * Only {@link next} makes a transition. See "Is this disk complete?" in docs/design.md for the
  * argument, and for the tables of states and transitions that `trust_test.ts` checks.
@@ -21,9 +21,10 @@ import { isLater } from "./lives.ts";
  * - `first`: the initial configuration says that this is a founder's first disk, which is complete
  *   because the cluster began empty. If a peer reveals an earlier disk, the age becomes `blank`.
  * - `blank`: the disk has not learned the cluster's era yet, so its era 0 means "unknown". The age
- *   becomes `new` when the node learns an era, or hears from a member that is not blank.
- * - `new`: the disk has learned the era, and holds nothing from an earlier start.
- * - `used`: the disk is from an earlier start. Only such a disk is suspected for its low era.
+ *   becomes `new` when the node learns an era, when a member that is not blank answers a boot
+ *   check, or when an operator accepts a loss.
+ * - `new`: the disk has learned the era, and was blank or had no records when the node started.
+ * - `used`: the disk has its era from an earlier start. Only a used disk is suspected for its era.
  */
 export type Age = "first" | "blank" | "new" | "used";
 
@@ -34,7 +35,7 @@ export type Age = "first" | "blank" | "new" | "used";
  * - `alone`: the clients' wait for the roll call has ended without any answer.
  * - `answered`: a peer has sent the membership, but no answer so far remembers this disk.
  * - `remembered`: a peer remembers this disk, and the other peers still have time to object.
- *   Without gossip, or after a migration, any member's answer counts as remembering.
+ *   Without gossip, or after a migration of the store, any member's answer counts as remembering.
  */
 const CHECKING = ["unconfirmed", "alone", "answered", "remembered"] as const;
 /**
@@ -70,7 +71,7 @@ type Serving =
  * - `restoring`: the node waits for the other snapshots of its backup (`restore.ts`).
  * - `suspect`: the disk may be older than the last reaping of tombstones (`disk_age.ts`).
  * - `abandoned`: the cluster was restored, and went on without this disk (`timelines.ts`).
- * - `outdated`: the final verdict on a suspect or abandoned disk. The host takes over.
+ * - `outdated`: the disk must not be used again. The host sets it aside, or stops the node.
  */
 interface Out {
   readonly state: "restoring" | "suspect" | "abandoned" | "outdated";
@@ -173,7 +174,7 @@ function whileOut(trust: Trust & Out, event: TrustEvent): Outcome {
   }
   if (event.kind !== "joined-restore" || state !== "restoring") return [trust];
   // A snapshot in a restore is refilled, but no disk counts as missing for it. The exception is a
-  // snapshot that was taken during the refill of a replaced disk, which is still missing.
+  // snapshot of a disk that was still being refilled in place of another, missing directory.
   if (isFilling(earlier) && earlier.replaced?.dataId !== event.dataId) return [trust];
   return [{ ...trust, earlier: { state: "replaced", cause: ROLLED_BACK, replaced: null } }];
 }
