@@ -28,7 +28,7 @@ const SLOW_PEERS = 3;
 /**
  * How long a peer's delay is remembered, in multiples of `timeoutMs`. Without this limit, peers
  * that were slow at different times would add up to an overload. And a peer that is not called
- * again would count as busy forever, and never get its hints.
+ * again would keep its last delay, so it would still look busy and its hints would wait.
  */
 const DELAY_TIMEOUTS = 5;
 /**
@@ -44,7 +44,7 @@ const CAUTION_TIMEOUTS = 30;
 const PROMPT_FACTOR = 3;
 /**
  * A peer counts as busy only if its delay exceeds this multiple of its quickest recent answer.
- * Otherwise a distant peer would always look busy, and get no hints.
+ * Otherwise a distant peer would look busy even when it is idle, and its hints would wait.
  */
 const BUSY_PER_QUICKEST = 2;
 /**
@@ -162,9 +162,7 @@ export class Hedges {
     return (other) => lacksQuorum && this.delayUs(other) < withinUs;
   }
 
-  /**
-   * Returns how long the peer currently takes to answer, or 0 if there is no recent measurement.
-   */
+  /** Returns how long the peer currently takes to answer; 0 without a recent measurement. */
   private delayUs(peer: NodeId): Micros {
     const { delayUs, delayAt } = this.node.conversations.signsOf(peer);
     return this.timeoutsSince(delayAt) < DELAY_TIMEOUTS ? delayUs : 0;

@@ -13,7 +13,7 @@ import type { Life, LifeStatus } from "../types/life.ts";
 /**
  * A peer that owes an answer is *overdue* after 1/50 of `patienceMs` without a message from it, and
  * *silent* after 1/5. In both cases the gap must also be unusually long for that peer: see
- * `Conversations.isLate`.
+ * `Conversations.isLate`. With gossip off, no peer is overdue or silent.
  */
 const OVERDUE_PER_PATIENCE = 50;
 const SILENCES_PER_PATIENCE = 5;
@@ -97,7 +97,7 @@ export class Liveness {
     return (node) => this.isUp(node);
   }
 
-  /** Remembers the life that a member reports. A new boot or incarnation is saved at once. */
+  /** Passes a member's life to `PeerLives`. If a new boot or incarnation is recorded, saves it. */
   noteLife(peer: NodeId, life: Life, status: LifeStatus): void {
     if (!this.node.membership.isActive(peer)) return;
     const isNewStart = this.node.lives.note(peer, life, status);

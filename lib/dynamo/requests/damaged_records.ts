@@ -35,9 +35,8 @@ export class DamagedRecords {
   recover(key: string): void {
     const { node } = this;
     if (this.underWay.has(key)) return;
-    // Wait until this node's open writes of the key have ended. Such a write may have counted the
-    // damaged copy towards W and not have reached the other owners yet, so their copies may lack
-    // it.
+    // Put the repair off while this node coordinates a write of the key. That write may have
+    // counted the damaged copy towards W, and may not have reached the other owners yet.
     const isWritten = node.conversations.some((each) =>
       each instanceof PutCoordinator && each.key === key
     );
@@ -69,9 +68,7 @@ export class DamagedRecords {
     if (sinceUs >= config.patienceMs * MICROS_PER_MS) this.recover(key);
   }
 
-  /**
-   * Queues a damaged record that a scan has found for `recoverAgain`, if this node owns the key.
-   */
+  /** Queues the key of a damaged record for `recoverAgain`, if this node owns the key. */
   noteDamaged(key: string): void {
     if (this.node.ownership.isPrimaryOf(key)) this.remember(key);
   }

@@ -38,15 +38,15 @@ export function whyNoBlindDelete({ recovery, out }: NodeContext, key: string): D
 }
 
 /**
- * True if the reply is from an owner whose disk is full. The read then asks a stand-in too, because
- * the writes that this owner refused went to a stand-in.
+ * True if the reply is from an owner that lacks the key and has a full disk. A sloppy read then
+ * asks a stand-in too, because a write that this owner refused may have gone to a stand-in.
  */
 export function isFullOwner(get: GetCoordinator, from: NodeId, caveat?: Caveat): boolean {
   return caveat === "full" && get.responses.isPrimary(from);
 }
 
 /**
- * True if this node's disk may answer the read although no peer could be reached to confirm it.
+ * True if this node's disk may answer the read although no peer has confirmed the disk.
  *
  * The disk may be an old backup. That is acceptable for R = 1, which normally allows stale values.
  * The exception is a strict read where writes wait for all owners. With N = 3 and W = 3, even R = 1

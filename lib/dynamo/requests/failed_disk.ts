@@ -10,10 +10,11 @@
  * 3. Nothing was sent, but the disk may have the write, or no other node is left to try. The client
  *    gets the error.
  *
- * In case 1 the replicas hold a dot that this disk may lack. To avoid issuing that dot again, the
- * node replaces its actors, which makes clocks longer. So after a failure, `LocalRecords` stores
- * each write before it is sent, unless no other node can coordinate. Every write still tries the
- * disk, so the node resumes normal work as soon as a store succeeds.
+ * A buffered write is none of these cases: it counts as stored here once it is in memory.
+ *
+ * In case 1 the node replaces its actors, which makes clocks longer. So until a store succeeds, the
+ * node stores each write before sending it, unless the write is buffered or no other node can
+ * coordinate: see "When a disk fails" in docs/design.md.
  */
 import type { NodeContext } from "../node_context.ts";
 import { type DynamoError, refusal } from "../types/errors.ts";
@@ -25,7 +26,7 @@ import type { Writes } from "./writes.ts";
 export class FailedDisk {
   constructor(private readonly node: NodeContext, private readonly writes: Writes) {}
 
-  /** Handles a failed local store. The client gets `context` if the write succeeds anyway. */
+  /** Handles a write's failed load or store. The client gets `context` if W is still reached. */
   stepAside(id: number, error: DynamoError, context: CausalContext | null): void {
     const { node: { conversations, self }, writes } = this;
     const conversation = conversations.find(id, PutCoordinator);

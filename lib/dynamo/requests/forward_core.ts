@@ -20,7 +20,7 @@ export class ForwardCore {
   readonly kind = "forward";
   /**
    * The number of candidates that were asked and may still carry the request out. `ForwardDriver`
-   * lowers the count when a candidate has certainly not taken the request, or a call for a get has
+   * lowers the count when a candidate refuses the request or never got it, or a call for a get has
    * failed. A write goes to the next candidate only at 0, so that it is never made twice.
    */
   pending = 0;
@@ -147,6 +147,7 @@ interface Sender {
   readonly name: string;
   /** The sender's node id and directory id. Incarnations are comparable only within one origin. */
   readonly origin: string;
+  /** The sender's incarnation times `BOOT_NUMBERS`, plus its boot number. */
   readonly incarnation: number;
   /** The sender's forwarded writes that are still remembered, by sequence number. */
   readonly known: IdTable<Known>;
@@ -238,8 +239,8 @@ export class KnownForwards {
     const { origin, incarnation } = sender;
     const floor = this.floors.get(origin) ?? 0;
     this.floors.set(origin, Math.max(incarnation, floor));
-    // `dropOutdated` scans all senders, which is too slow for every write. Only a restart makes a
-    // sender outdated, so scan only when the incarnation differs from the highest one seen here.
+    // `dropOutdated` scans all senders, which is too slow for every write. Only a later
+    // incarnation makes a sender outdated, so skip the scan if `floors` already had this one.
     if (incarnation !== floor) this.dropOutdated();
   }
 
@@ -254,7 +255,7 @@ export class KnownForwards {
     return incarnation < (this.floors.get(origin) ?? 0);
   }
 
-  /** Returns the request's sender, or a new entry for it. Returns undefined for a malformed id. */
+  /** Returns the request's sender, known or new; undefined if the sender's name is malformed. */
   private senderOf(requestId: string): Sender | undefined {
     const name = senderIn(requestId);
     const present = this.senders.get(name);

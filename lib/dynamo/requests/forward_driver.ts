@@ -97,8 +97,8 @@ export class ForwardDriver {
   }
 
   /**
-   * Coordinates a sloppy request that no primary has taken. Fails the request if its quorum is
-   * strict, or if this node is not a member.
+   * Coordinates a sloppy request here, because no other candidate is left. Fails the request if its
+   * quorum is strict, or if this node is not a member.
    */
   private onNobodyLeft(conversation: Conversation, forward: ForwardCore): void {
     const { sloppy } = resolveOptions(forward.request, this.node.config);
@@ -179,7 +179,8 @@ export class ForwardDriver {
 
   /**
    * True if a late get is worth sending to a second coordinator, which doubles the work. In an
-   * overload, that needs R other owners that are quick, or all other owners if there are fewer.
+   * overload, if messages still arrive from the late coordinator, the get is repeated only if R
+   * other owners are quick, or all of them if there are fewer than R.
    */
   private mayRepeat({ key, request, tried, startedAt, timeoutMs }: ForwardCore): boolean {
     const { config, counters, hedges, ownership, self } = this.node;

@@ -143,7 +143,7 @@ export class GetCoordinator {
     };
   }
 
-  /** Returns the primaries that need read repair: their reply differs from the merge of all. */
+  /** Returns the primaries to repair: those whose reply differs from the merge of all replies. */
   stale(): NodeId[] {
     return this.responses.primariesWithout(this.merged);
   }

@@ -4,6 +4,7 @@
  *
  * The coordinator commits the write and, at the same time, sends it to the other N − 1 replicas.
  * The client is answered when W nodes have acknowledged and the coordinator's own commit has ended.
+ * With `buffered` durability and N > 1, that commit counts as ended once the write is in memory.
  * The coordinator is one of the W nodes, unless its disk has failed (`failed_disk.ts`).
  *
  * Replicas get *all* siblings of the key, not only the new version. A replica that learns of the

@@ -15,9 +15,12 @@ import { below } from "../types/random.ts";
 import { GetCoordinator } from "./get_coordinator.ts";
 import { Reads } from "./reads.ts";
 
-/** One read in this many asks all N replicas, to find stale ones and measure slow ones again. */
+/** About one read in this many asks all N replicas, to find stale ones and measure slow ones. */
 const READS_PER_FULL_READ = 32;
-/** The least wait before a reply is late. A shorter wait would mostly measure timer jitter. */
+/**
+ * The least wait before a reply is late, unless `patienceMs` or the timeout is too short for that.
+ * A shorter wait would mostly measure timer jitter.
+ */
 const LATE_US_MIN = 2_000;
 
 export class ReadFanout extends Reads {
@@ -101,7 +104,7 @@ export class ReadFanout extends Reads {
   }
 
   /**
-   * Returns how long the read waits before it asks `next`. The wait is the usual reply time of the
+   * Returns how long the read waits before it asks `next`: the `ReadLatency.lateAfterUs` of the
    * slowest awaited peer, or that of `next` if it is shorter or no peer is awaited. The wait is
    * capped so that the whole reserve can be asked within `patienceMs`.
    */
@@ -136,7 +139,7 @@ export class ReadFanout extends Reads {
     super.onReply(conversation, get, from, reply);
   }
 
-  /** Counts a failure as a very slow reply, or a replica that refuses quickly would rank first. */
+  /** Counts a failure as a very slow reply, so that a replica that refuses does not rank first. */
   protected override onFailed(...failure: Parameters<Reads["onFailed"]>): void {
     const [, , replica] = failure;
     const { config } = this.node;

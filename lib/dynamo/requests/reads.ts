@@ -55,7 +55,7 @@ export class Reads {
     this.conclude(get);
   }
 
-  /** Asks the first N healthy nodes of the preference list. */
+  /** Asks the first N healthy nodes of the preference list; in a strict read, the N owners. */
   protected askFirst(conversation: Conversation, get: GetCoordinator): void {
     for (const place of get.placement.first(this.node.liveness.health)) {
       this.ask(conversation, get, place);
@@ -105,7 +105,8 @@ export class Reads {
       );
     }
     this.onProgress(conversation, get);
-    // Fail before the timeout, so that the client can try a node on the other side of a partition.
+    // If only replicas that are believed down are left, fail the read before its timeout, so that
+    // the client can try a node on the other side of a partition.
     if (get.repliedAt === null && this.waitsInVain(get)) this.fail(conversation, get);
     return silent;
   }

@@ -21,7 +21,7 @@ import type { ResolvedOptions } from "./request_options.ts";
 /** A tombstone has no value, but the wire format requires a content type for every version. */
 const TOMBSTONE_CONTENT_TYPE = "application/octet-stream";
 
-/** Hands on a write that this node cannot coordinate. `ForwardDriver` implements this. */
+/** The methods of `ForwardDriver` that hand on a write which this node cannot coordinate. */
 interface WriteForwarder {
   start(request: PutRequest | DeleteRequest, origin: Origin, startedAt: Micros): void;
   refuseForGood(requestId: string, error: DynamoError): void;
@@ -128,7 +128,7 @@ export class Writes {
     this.onProgress(conversation, put);
   }
 
-  /** Sends the record to the first N healthy nodes of the preference list, except this node. */
+  /** Sends the record to the other replicas: in a sloppy write, the first N healthy nodes. */
   private spread(conversation: Conversation, put: PutCoordinator, siblings: Siblings): void {
     put.siblings = siblings;
     // With `buffered` durability, the first peer must commit before it acknowledges. The other

@@ -45,15 +45,15 @@ export interface Version {
   readonly contentType: string;
   readonly dot: Dot;
   /**
-   * In `dvv` mode, what the writer had seen, which excludes this version's own dot. In
-   * `vector-clock` mode, the version's vector clock. In `lww` mode, empty.
+   * In `dvv` mode, what the writer had seen, without this version's own dot, until reaping empties
+   * the clock. In `vector-clock` mode, the version's vector clock. In `lww` mode, empty.
    */
   readonly clock: Clock;
   /** Dots that the writer had seen beyond `clock`, sorted. Only in `dvv` mode; absent if none. */
   readonly dots?: readonly Dot[];
   /**
    * The coordinator's time at the write, in µs since 1970. `lww` mode orders versions by this
-   * stamp, and raises it above every stamp that the coordinator or the client has seen.
+   * stamp, and raises it above every stamp in the coordinator's record and the client's context.
    */
   readonly stampUs: number;
 }
@@ -97,7 +97,7 @@ export interface Written {
   readonly siblings: Siblings;
   readonly version: Version;
   /**
-   * The context for the writer's next write. The context covers the new version, except in
+   * The context for the writer's next write, which normally covers the new version. It does not in
    * `vector-clock` mode if the new clock also stands for versions that the writer has not seen.
    */
   readonly context: CausalContext;
@@ -110,7 +110,8 @@ export interface Versioning {
   write(siblings: Siblings, write: Write): Written;
   /**
    * Returns the versions of `a` and `b` that no version of either supersedes. Merging is
-   * commutative, associative and idempotent, so replicas converge in any order of messages.
+   * commutative, idempotent and, unless `withDot` has dropped dots, associative. So replicas
+   * converge in any order of messages.
    */
   merge(a: Siblings, b: Siblings): Siblings;
 }
@@ -367,7 +368,7 @@ function sorted(versions: Version[]): Siblings {
   );
 }
 
-// Not in the paper: the eras of `reaping.ts` let a version forget its past ------------------------
+// Not in the paper: shortening clocks, see "Reaping tombstones" in docs/design.md -----------------
 
 /**
  * Returns the siblings without their *past*: their clocks and detached dots. A version's past
