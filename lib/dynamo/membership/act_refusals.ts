@@ -1,8 +1,8 @@
 /**
- * Decides what a caller does when a member refuses to plan or commit a membership change. Real
- * processes and the simulator follow the same rules. A caller repeats its request until it gets a
- * final answer. So a lost answer does no harm: the next answer says that the change was already
- * made.
+ * Decides what a caller does when a member refuses to plan or commit a membership change. A
+ * scenario follows these rules both in the simulator and on real processes. A caller that gets no
+ * answer repeats its request. So a lost answer does no harm: the next answer says that the change
+ * was already made.
  */
 import type { MemberStatus } from "../types/ids.ts";
 import type { MembershipAct } from "../types/membership_plan.ts";
@@ -55,7 +55,7 @@ export function afterRefusal(
   switch (act.kind) {
     case "join":
       if (/with the data that it was removed with/.test(message)) return "join-empty";
-      // If the joining node is no member, a refusal may only mean that the member that refused has
+      // If the joining node is no member, a refusal may just mean that the member that refused has
       // yet to hear of the node's earlier removal. So the caller asks again.
       return isMember && !isNewcomerSilent(message) ? "give-up" : "ask-again";
     case "leave":
@@ -80,7 +80,10 @@ function isGoneAlready(message: string): boolean {
   return /as it is (no member|leaving already|left|removed);/.test(message);
 }
 
-/** True if the refusal says that the joining node did not answer: it may still be starting. */
+/**
+ * True if the refusal says that the joining node gave no acceptable answer. That node may still be
+ * starting, but may also belong to another cluster or have another secret.
+ */
 function isNewcomerSilent(message: string): boolean {
   return /Cannot (join|replace) with the node at/.test(message);
 }

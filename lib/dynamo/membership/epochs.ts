@@ -27,9 +27,9 @@ import type { Membership } from "./membership.ts";
 
 /**
  * The gap in epochs that the successor of a removed register writer leaves. The protocol assumes,
- * but does not check, that a writer is always fewer epochs than this ahead of its successor. A
- * writer that is cut off advances a range only a few times, because a live sender must first fence
- * the range in the present epoch.
+ * but does not check, that a writer advances a range only a few times without its successor hearing
+ * of it. A writer that is cut off cannot get far, because a live sender must first fence the range
+ * in the present epoch.
  */
 const UNHEARD_MAX = 100;
 
@@ -42,8 +42,8 @@ export const STRIDE_MAX = UNHEARD_MAX / 2;
 /**
  * Returns the epoch that the register writer `self` gives the range next. That is usually the
  * present epoch plus one. If removed owners precede `self` in the list of owners, the function
- * instead skips `UNHEARD_MAX` epochs for each of them, counted from the present epoch or their
- * highest `epochsFrom`. The result is never below the `epochsFrom` of `self`.
+ * instead adds `UNHEARD_MAX` for each of them, to the highest of the present epoch and their
+ * `epochsFrom`. The result is never below the `epochsFrom` of `self`.
  */
 export function nextEpoch(
   membership: Membership,

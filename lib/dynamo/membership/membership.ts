@@ -28,7 +28,7 @@ import { plannedTokens } from "./planned_tokens.ts";
 
 const MEMBER_STATUSES: readonly MemberStatus[] = ["member", "leaving", "left", "removed"];
 
-/** A view's changes to the initial configuration. They are created by the first merge or mark. */
+/** A view's changes to the initial configuration, from its first merged entry or mark on. */
 interface Changed {
   readonly entries: Map<NodeId, MemberEntry>;
   /** The partitions whose planned owner has changed, by position. */
@@ -48,7 +48,10 @@ export class Membership {
   restored: Restored | undefined;
   /** A digest of the members' entries and the planned tokens. Moving a range does not change it. */
   planVersion = "";
-  /** False while concurrent membership changes have left tokens that `amendment` must reassign. */
+  /**
+   * False while `amendment` must repair the tokens: concurrent membership changes have left a token
+   * with a leaving or former member, or have left a member without tokens.
+   */
   isSound = true;
   /** The ids of all other nodes that are members or are leaving, with the initial members first. */
   peers: readonly NodeId[];
@@ -118,7 +121,6 @@ export class Membership {
     return initialIndexOf(this.initialConfig).members.get(id);
   }
 
-  /** True if the node still has its initial entry, or has an entry that is marked `asInitial`. */
   isAsInitial(id: NodeId): boolean {
     const changed = this.changed?.entries.get(id);
     return changed === undefined
@@ -180,7 +182,7 @@ export class Membership {
     return members.find(({ id }) => !holders.has(id));
   }
 
-  /** True if no token needs reassigning, or if no member stays that could take a token. */
+  /** True if the tokens need no `amendment`, or if no member stays that could take a token. */
   private judge(): boolean {
     if (this.ring.state.members.length === 0) return true;
     return this.orphans().length === 0 && this.emptyHanded === undefined;
@@ -389,12 +391,13 @@ function textOf({ epochsFrom: _, ...entry }: MemberEntry): string {
 
 /**
  * True if `entry` wins over `known`, another entry of the same node. The longer `removedData` wins,
- * then the higher version, then the later status. The entries' text breaks a tie.
+ * then the higher version, then the status that comes later in `MEMBER_STATUSES`. The entries' text
+ * breaks a tie.
  *
  * `removedData` is compared first so that a removal wins over changes made without knowing of it:
  *
  * 1. n1 removes n3. n3's entry gets version 2, and n3's directory is added to `removedData`.
- * 2. n3 is cut off and registers a new disk, which raises its own entry to version 3.
+ * 2. n3 has not heard of the removal, and changes its own entry twice, up to version 3.
  * 3. The removal still wins. A later join of n3 keeps `removedData`, and wins by its version.
  */
 export function isNewer(entry: MemberEntry, known: MemberEntry): boolean {

@@ -181,9 +181,7 @@ export class MembershipActs {
     this.schedule();
   }
 
-  /**
-   * Starts offering every record on this disk to its owners. Returns true once all have confirmed.
-   */
+  /** Offers each record on this disk to its owners. Returns true once all have confirmed. */
   offerRecords(): boolean {
     this.wake();
     return this.orphanedReplicas.offerAll();
@@ -296,7 +294,8 @@ export class MembershipActs {
   /**
    * Marks this leaving node as `left` once it owns no range, and has handed over its hints and
    * orphaned copies. From then on the node accepts no hints. The node also waits while a register
-   * writer may have made it an owner without its knowledge (`Membership.mayOwnUnheard`).
+   * writer may have made it an owner without its knowledge (`Membership.mayOwnUnheard`,
+   * `RegisterWriter.isKnownTo`).
    *
    * The node may be switched off as soon as its peers know that it has left, and it may be the only
    * node with the latest registers of its former ranges. So it announces its status in rounds of

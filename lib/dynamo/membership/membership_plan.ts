@@ -300,7 +300,7 @@ function tokensWith(member: RingMember, { ring }: Membership, count: number): re
     .tokens;
 }
 
-/** Returns all partitions, after giving those of every other node to the `staying` members. */
+/** Returns all partitions, after the `staying` members have taken over those of other nodes. */
 function tokensFor(staying: readonly RingMember[], { ring }: Membership): Token[] {
   return givePartitions(ring.state, staying, ring.n, diceOf(ring, ""));
 }

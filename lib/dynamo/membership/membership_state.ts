@@ -46,7 +46,7 @@ export interface MembershipState {
    * nodes can tell old copies of records from new ones: see `repair/reaping.ts`.
    */
   readonly era?: number;
-  /** The cluster's restores, which are sent with the era. Absent if it was never restored. */
+  /** The cluster's restores; absent if there was none. A merge ignores them without `era`. */
   readonly restored?: Restored;
 }
 
@@ -60,7 +60,7 @@ export interface Restored {
    * written as `node/dataId`.
    */
   readonly absent: readonly string[];
-  /** When the node that recorded the restore took its era. Older releases record no time. */
+  /** When the node that wrote this record took the restore's era. Older releases record no time. */
   readonly atMs?: number;
   /** The disks that took part in the last restore. Older releases do not record them. */
   readonly disks?: readonly RestoredDisk[];
@@ -96,7 +96,8 @@ export interface MembershipDocument {
   /** The cluster's record of ranges in doubt and their missing disks: see `recovery/doubts.ts`. */
   readonly doubts?: DoubtRecord;
   /**
-   * When a missing disk last came back. Eras stand still for `tombstoneGraceMs` after that time.
+   * The time from which this node holds the eras back for `tombstoneGraceMs`, so that missing disks
+   * can still return. `Recovery.returnedAt` says when the time is set.
    */
   readonly returnedAt?: Micros;
   /** The name of a restore whose era this disk has stored, while other disks may lack that era. */

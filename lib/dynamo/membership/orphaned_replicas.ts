@@ -36,9 +36,7 @@ export class OrphanCall {
   constructor(
     readonly id: number,
     readonly owner: NodeId,
-    /**
-     * The keys that the call checks or puts, with the digests of this node's copies at that time.
-     */
+    /** The keys of the call, each with the digest of this node's copy when the call was sent. */
     readonly keys: readonly KeyDigest[],
   ) {}
 }
@@ -47,7 +45,10 @@ export class OrphanCall {
 interface Copy {
   readonly record: StoredRecord;
   readonly digest: TreeHash;
-  /** This node's era when the read of the record began. An owner refuses a copy that is too old. */
+  /**
+   * This node's era when the scan of the record's page began, or when the record's hint ended. An
+   * owner refuses a copy that is two or more eras old.
+   */
   readonly era: number;
   /** The owners that have yet to confirm that they hold the record. */
   readonly waiting: Set<NodeId>;
@@ -86,7 +87,7 @@ export class OrphanedReplicas {
   private readonly copies = new Map<string, Copy>();
   /** The keys whose copies all owners have confirmed, and that the disk is still dropping. */
   private readonly leaving = new Set<string>();
-  /** The copies whose hints have ended, and whose owners have not been asked yet. */
+  /** The copies for which a hint has ended, and whose owners have not been asked yet. */
   private readonly delivered = new Map<string, Copy>();
   /**
    * The owners that were down or failed to confirm a copy, so that the copy had to stay. A new pass
@@ -133,9 +134,7 @@ export class OrphanedReplicas {
     else this.delivered.set(key, this.copyOf({ key, siblings }, this.node.membership.era));
   }
 
-  /**
-   * Starts offering every record on this disk to its owners. Returns true once all have confirmed.
-   */
+  /** Offers each record on this disk to its owners. Returns true once all have confirmed. */
   offerAll(): boolean {
     if (this.offer === "none") {
       this.offer = "under-way";
@@ -272,9 +271,7 @@ export class OrphanedReplicas {
     this.giveUp(call.owner, call.keys);
   }
 
-  /**
-   * Returns the copy that a call was about, or undefined if that copy has changed or was given up.
-   */
+  /** Returns the copy that a call was about, if it is unchanged and still awaits its owners. */
   private asked([key, digest]: KeyDigest): Copy | undefined {
     const copy = this.copies.get(key);
     return copy?.digest === digest ? copy : undefined;

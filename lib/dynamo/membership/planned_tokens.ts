@@ -2,8 +2,8 @@
  * Derives from the members' entries which node should hold each token (SOSP 2007, section 6.2).
  *
  * Under `equal-partitions`, the tokens are fixed partitions that change owners. Under the other
- * partitionings, each node's entry lists its own tokens, which vanish when the node begins to leave
- * or is removed.
+ * partitionings, each node has tokens of its own, which vanish when the node begins to leave or is
+ * removed.
  */
 import type { Position } from "../ring/position.ts";
 import type { Token } from "../ring/ring_state.ts";

@@ -24,9 +24,9 @@ interface Listing {
   readonly request: number;
   readonly start: Position;
   readonly end: Position;
-  /** The keys of writes that other nodes may have, and that this node was still storing. */
+  /** The keys of writes that peers may have, and that were being stored when the request came. */
   readonly sent: readonly string[];
-  /** What this disk reports to the peer: that the range is incomplete, and any missing disks. */
+  /** What this disk reports to the peer: whether the range is incomplete, and missing disks. */
   readonly lacks: Pick<PeerReply & { status: "keys" }, "incomplete" | "missing">;
 }
 
@@ -93,7 +93,7 @@ export class RangeReceiver {
     this.enter(range, sender, sources);
   }
 
-  /** Begins to copy the range at `start` from `owner` for recovery, unless a copy is under way. */
+  /** Begins a recovery copy from `owner`, unless the range at `start` is already being copied. */
   recover(start: Position, owner: NodeId): void {
     if (this.underWay.has(start)) return;
     this.enter(this.node.ring.rangeAt(start), null, [owner], owner);
@@ -142,9 +142,7 @@ export class RangeReceiver {
     );
   }
 
-  /**
-   * Handles a peer's request for a page of the keys and digests that this node holds of a range.
-   */
+  /** Handles a peer's request for a page of this node's keys and digests in a range. */
   onListRequest(
     request: number,
     from: NodeId,
@@ -261,9 +259,7 @@ export class RangeReceiver {
     return listing;
   }
 
-  /**
-   * Forgets the scan, and returns its transfer. Returns undefined if the scan was for a listing.
-   */
+  /** Forgets the scan and returns its transfer, or undefined if the scan was for a listing. */
   private takeScan(id: number) {
     const transfer = this.scans.get(id);
     this.scans.delete(id);
@@ -289,7 +285,7 @@ export class RangeReceiver {
     );
   }
 
-  /** Moves a transfer on to its next phase once it has fetched the keys of all its sources. */
+  /** Begins a transfer's next phase, or ends a recovery copy, once all sources have been copied. */
   private onPassOver(conversation: Conversation, transfer: RangeTransfer): void {
     const { node } = this;
     const { start, end, epoch, sender, mergedFrom } = transfer;
@@ -406,7 +402,6 @@ export class RangeReceiver {
     this.pump(conversation, transfer);
   }
 
-  /** Ends a transfer whose call has failed or timed out. */
   onFailed(transfer: RangeTransfer): void {
     this.end(transfer);
   }

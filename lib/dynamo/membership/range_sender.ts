@@ -129,9 +129,7 @@ export class RangeSender {
     assert(!isPromised, "a fenced range is not acknowledged under its epoch", key, epoch);
   }
 
-  /**
-   * True if the range's fence is not durable yet, or a call to its register writer is in flight.
-   */
+  /** True if the range has a pending {@link Fencing}, or a call to its register writer is open. */
   private isFencing(range: number): boolean {
     const { start } = this.node.ring.range(range);
     return this.fencing.some(({ mark }) => mark.start === start) || this.asked.has(start);
@@ -156,8 +154,8 @@ export class RangeSender {
     const { request } = this.fencing.find((each) => each.mark === mark) as Fencing;
     this.fencing = this.fencing.filter((each) => each.mark !== mark);
     const { ring } = this.node;
-    // Delete the fences of past epochs from the map. Their ranges may have other starts by now, so
-    // a later fence would not always replace them.
+    // Delete the fences of past epochs from `promised`. Their ranges may have other starts by now,
+    // so a later fence would not always replace them.
     for (const { start, epoch } of this.promised.values()) {
       if (ring.epochOf(ring.rangeAt(start)) !== epoch) this.promised.delete(start);
     }
@@ -188,8 +186,9 @@ export class RangeSender {
   /**
    * Finds out whether this leaving node owns ranges without knowing it. The node may have copied a
    * range and missed the register writer's answer. So it asks for the range's next epoch: either it
-   * learns that it is an owner, or its earlier request can no longer succeed. The node waits until
-   * it is the receiver of no range, because each new epoch would make its own transfer fail.
+   * learns that it is an owner, or its request to take the range over can no longer succeed. The
+   * node waits until it is the receiver of no range, because each new epoch would make its own
+   * transfer fail.
    */
   private settleTakeovers(): void {
     const { membership, ring, self } = this.node;

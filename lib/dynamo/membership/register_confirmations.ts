@@ -29,14 +29,15 @@ export class RegisterConfirmations {
 
   constructor(private readonly node: NodeContext) {}
 
-  /** True if all other owners have stored the register. */
+  /** True if all other owners have confirmed that they have stored the register. */
   isConfirmed(register: RangeRegister): boolean {
     return this.missing(register).length === 0;
   }
 
   /**
-   * Asks each owner that is up for the confirmations that these registers still lack. No owner is
-   * asked until this node's view is durable. An empty list clears all confirmations.
+   * Asks the other owners to confirm the registers, unless they are down or have already done so.
+   * No owner is asked until this node's view is durable. An empty list of registers clears all
+   * confirmations.
    */
   collect(registers: readonly RangeRegister[]): void {
     const { node } = this;
@@ -69,9 +70,7 @@ export class RegisterConfirmations {
     this.node.registry.learn(state, { kind: "respond", request, reply: { status: "stored" } });
   }
 
-  /**
-   * Records an owner's answer to a `range.confirm` call. `reply` is null if the call has failed.
-   */
+  /** Records an owner's answer to `range.confirm`. `reply` is null if the call has failed. */
   onReply({ id, owner, registers }: ConfirmCall, reply: PeerReply | null): void {
     this.node.conversations.end(id);
     this.asked.delete(owner);

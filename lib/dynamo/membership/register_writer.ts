@@ -99,10 +99,10 @@ export class RegisterWriter {
   }
 
   /**
-   * True if all active nodes among `nodes` have stored this node's `epochsFrom` (`epochs.ts`), or
-   * if this node needs no such bound. A peer that has stored the bound has also compared its view
-   * with this node's view. So the peer has told this node of any range that this node owns but has
-   * forgotten with its lost disk.
+   * True if all active nodes among `nodes` are known to have stored this node's `epochsFrom`
+   * (`epochs.ts`), or if this node needs no such bound. A peer shows that it has the bound by
+   * answering a boot check, and that answer also brings the peer's view. So the peer has told this
+   * node of any range that this node owns but has forgotten with its lost disk.
    */
   isKnownTo(nodes: readonly NodeId[]): boolean {
     const { membership, recovery, self } = this.node;
@@ -116,7 +116,8 @@ export class RegisterWriter {
   }
 
   /**
-   * Handles a request for a range's next epoch. The register advances in two cases:
+   * Handles a request for a range's next epoch. If the request names the range's present ends and
+   * epoch, and `mayAdvance` holds, the register advances in two cases:
    *
    * - The request names no sender and no receiver, and the caller is not about to give the range
    *   up. The new epoch keeps the same owners, and so only lifts fences.
@@ -184,7 +185,8 @@ export class RegisterWriter {
       }
     }
     // A register with fewer than N owners is sent with the members' entries. The remaining owners
-    // must know whether the former owner has left or was removed: only a removed disk is missing.
+    // must know whether the former owner has left or was removed: only the disk of a removed owner
+    // counts as missing.
     const isShort = registers.some(({ owners }) => owners.length < node.config.n);
     const members = isShort ? node.membership.state().members : [];
     const state: MembershipState = { members, tokens: [], registers };

@@ -203,8 +203,9 @@ export class Registry {
   }
 
   /**
-   * Refuses the request and returns true if the action is an answer to a peer. Peers ask again, so
-   * keeping their requests would make the list of waiting actions grow while the disk fails.
+   * Returns true if the action is an answer to a peer, and then refuses the peer's request. Peers
+   * ask again, so keeping their requests would make the list of waiting actions grow while the disk
+   * fails.
    */
   private refuse(next: Afterwards): boolean {
     const { out, self } = this.node;

@@ -9,7 +9,7 @@
  * A node also keeps itself out in three other cases:
  *
  * - The node has joined again after a removal, but was started on a directory with which it was
- *   removed. It stays out until it is started on an empty directory.
+ *   removed. It stays out until it is started on another directory.
  * - The node's disk may be older than the last reaping (`recovery/disk_age.ts`).
  * - The node waits for a restore, or a restore has abandoned its disk (`recovery/restore.ts`).
  */
@@ -42,7 +42,8 @@ export class Removal {
   }
 
   /**
-   * True if this node refuses requests: it was removed, awaits a restore, or has a suspect disk.
+   * True if this node refuses requests: the node or its data directory was removed, the node awaits
+   * a restore, or its disk is suspect, abandoned or outdated.
    */
   get isOut(): boolean {
     return this.reason !== null || this.node.recovery.suspicion !== null;
@@ -76,17 +77,15 @@ export class Removal {
     this.isReported = isOld;
   }
 
-  /**
-   * Refuses a request with the reason why this node is out. Call this only while `isOut` is true.
-   */
+  /** Refuses a request, saying why this node serves nothing. Call this only if `isOut` is true. */
   refuse(request: number): void {
     const error = this.whyRefused(null) as DynamoError;
     this.node.out.respond(request, { status: "error", error });
   }
 
   /**
-   * Returns the refusal for a call if this node is out or the caller was removed, and otherwise
-   * null. With `from` null, only this node is checked.
+   * Returns the refusal for a call if this node serves nothing (`isOut`) or the caller was removed,
+   * and otherwise null. With `from` null, only this node is checked.
    */
   whyRefused(from: NodeId | null): DynamoError | null {
     const isGone = from !== null &&
@@ -98,8 +97,8 @@ export class Removal {
   }
 
   /**
-   * Tells a peer that its record is stored, or refuses if this node is out or the peer was removed.
-   * The check is repeated here because news of a removal can arrive during the store.
+   * Tells a peer that its record is stored, unless `whyRefused` gives an error. The peer's call was
+   * checked on arrival, but news of a removal can arrive during the store.
    */
   acknowledge(request: number): void {
     const { out } = this.node;
@@ -108,8 +107,9 @@ export class Removal {
   }
 
   /**
-   * Returns the reply to send to a client. If this node is out, a success becomes an error, because
-   * the node's copy does not count. The error is not definite: other owners may have the write.
+   * Returns the reply to send to a client. If this node serves nothing (`isOut`), a success becomes
+   * an error, because the node's copy does not count. The error is not definite: other owners may
+   * have the write.
    */
   outcomeOf(reply: ClientReply): ClientReply {
     if (!this.isOut || reply.status === "error") return reply;

@@ -11,10 +11,13 @@ import type { Micros } from "../types/ids.ts";
 
 /**
  * Client requests are limited once two ticks in a row come more than this late. A single late tick
- * may only mean that the process was paused.
+ * may just mean that the process was paused.
  */
 const OVERLOADED_US = 100_000;
-/** With at most this many requests in flight, a late tick does not start a limit on clients. */
+/**
+ * With at most this many requests in flight, clients are not what slows the node down. So a late
+ * tick then starts no limit on client requests.
+ */
 const FEW_REQUESTS = 16;
 /**
  * While client requests are limited, a tick that is more than this late sets the limit to half of
