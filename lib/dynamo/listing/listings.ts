@@ -160,8 +160,8 @@ export class Listings {
     // tombstone was reaped before a later answer, so the merge would list a deleted key.
     if (conversations.hasOutdated(id)) this.readNextSlice(slice);
     else if (verdict !== null) this.onEnough(slice, verdict === "in-doubt");
-    // If the range's register has changed, the slice begins again. Otherwise an owner and its
-    // successor could both count towards R.
+    // If the answers are not enough and the range's register has changed, the slice begins again
+    // with the new owners. Adding a successor to the old slice could count one slot twice.
     else if (register !== ownership.registerNameAt(request.start)) this.readNextSlice(slice);
     else if (isHopeless) this.finish(slice);
   }

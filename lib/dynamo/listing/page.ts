@@ -46,8 +46,8 @@ export class Page {
 
   /**
    * True if the page should read no further slice: the ring has ended, the page has enough keys, it
-   * has examined `WORK_MAX` records, or half of its timeout has passed. A slice that began later
-   * might not finish in time.
+   * has examined `WORK_MAX` records, or half of its timeout has passed. With less than half of the
+   * timeout left, a slice might not finish in time.
    */
   isDone(now: Micros): boolean {
     return this.next === null || this.keysLeft <= 0 || this.work >= WORK_MAX ||

@@ -32,7 +32,7 @@ export class SliceCoordinator {
     readonly id: number,
     readonly page: Page,
     readonly request: SliceRequest,
-    /** The range's register, as text, when the slice began. If it changes, the slice restarts. */
+    /** The range's register when the slice began, as text. It reveals later changes of owners. */
     readonly register: string,
     readonly placement: Placement,
   ) {}
@@ -44,10 +44,10 @@ export class SliceCoordinator {
   /**
    * The nodes that have answered, except those that some answer reports as removed.
    *
-   * A removed node goes on acting as an owner until it hears of its removal. A get is normally
-   * coordinated by an owner, which ignores a node that it knows to be removed
-   * (`membership/removal.ts`). But any node can coordinate a listing, and may not know of the
-   * removal. So the replicas report removed owners in their answers.
+   * A removed node goes on acting as an owner until it hears of its removal. The other owners hear
+   * of the removal before the range moves, and then ignore that node in the gets that they
+   * coordinate (`membership/removal.ts`). But any node can coordinate a listing, and may not know
+   * of the removal. So the replicas report removed owners in their answers.
    */
   get answerers(): NodeId[] {
     const removed = [...this.replies.values()].flatMap((reply) => reply.removed);
@@ -72,8 +72,8 @@ export class SliceCoordinator {
     const awaitsStandIn = this.late.size === 0 &&
       this.silent.some((node) => !request.owners.includes(node));
     if (sure.length >= Math.max(r, pr)) return awaitsStandIn ? null : "sure";
-    // A stand-in has few of the range's keys, so it counts only once no answer is expected from a
-    // node that is not late. No stand-in counts if an owner has refused because it is overloaded or
+    // A stand-in has few of the range's keys, so it counts only once every asked node has answered,
+    // has failed or is late. No stand-in counts if an owner has refused because it is overloaded or
     // its release cannot list keys: that owner might still answer a get.
     if (this.silent.some((node) => !this.late.has(node))) return null;
     const isAvoidable = this.hasFailed("unknown-method") || this.hasFailed("overloaded");

@@ -52,7 +52,7 @@ export class SliceScans {
     private readonly answers: Answers,
   ) {}
 
-  /** Begins to scan a slice, to be answered later. Returns null, or the error if it refuses. */
+  /** Begins to scan a slice, and answers later. Returns an error if the scan cannot begin. */
   start(asker: Asker, request: SliceRequest): DynamoError | null {
     const error = this.scans.size < SCANS_MAX
       ? this.whyRefused(request)
@@ -86,7 +86,7 @@ export class SliceScans {
       asker,
       request,
       register: ownership.registerNameAt(request.start),
-      // Stop where the range ends in this node's ring. The asker may not know that it was split.
+      // Stop at the range's end in this node's ring: the asker may not know that a range was split.
       end: earlierEnd(request.end, restOfRange(ring, request.start).end),
       startedAt: out.now,
       entries: [],
@@ -122,7 +122,7 @@ export class SliceScans {
     if (damage?.position === request.start) {
       return this.refuse(scan, refusal("record-damaged", damage.why));
     }
-    // The answer ends before the damaged record, so that it still counts for the keys before it.
+    // End the answer at the damaged record, so that this replica still counts for earlier keys.
     if (damage !== undefined) return this.finish(scan, page, damage.position);
     if (page.next === null) return this.finish(scan, page, scan.end);
     const end = this.hasReadEnough(scan, page) ? endBefore(page.next, page, scan.after) : null;
@@ -152,7 +152,7 @@ export class SliceScans {
       records.length < this.stepRecords || out.now - scan.startedAt > calls.patienceUs(config) / 4;
   }
 
-  /** Returns the page's first damaged or lost record whose key has the prefix or is unknown. */
+  /** Finds a scan step's first damaged or lost record whose key has the prefix or is unknown. */
   private firstDamageIn(
     { records, damaged = [], keyless = [] }: Scanned,
     prefix: string,

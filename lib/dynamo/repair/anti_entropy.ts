@@ -73,7 +73,7 @@ export class AntiEntropy {
     node.deadlines.add(at, { kind: "anti-entropy" });
   }
 
-  /** Rereads the next owned range from the disk, to find damage before a client meets it. */
+  /** Rereads the next owned range to find damage, unless the scrub is paused or the disk busy. */
   onScrubTick(): void {
     const { node } = this;
     if (!this.paused && !node.disk.isBusy(node.out.now)) node.trees.scrub(node.out);
@@ -139,7 +139,7 @@ export class AntiEntropy {
     switch (reply.status) {
       case "roots":
         exchange.onRoots(reply.differing);
-        // The peer lacks a tree for each `unknown` range, so the range counts as a failure.
+        // The peer has no tree for an `unknown` range. Such a range cannot be called equal.
         exchange.keysFailed += reply.unknown.length;
         break;
       case "tree": {
@@ -299,7 +299,7 @@ export class AntiEntropy {
     const conversation = this.node.conversations.find(id, KeyRepair);
     if (conversation === undefined) return;
     const repair = conversation.coordinator;
-    // The merge is empty if this node has just reaped the tombstone. Nothing is sent then.
+    // If this node has just reaped the key's tombstone, `merged` is empty and nothing is sent.
     if (merged.length === 0 || sameSiblings(merged, theirs)) this.finishRepair(repair, true);
     else this.push(conversation, repair, merged);
   }

@@ -1,6 +1,6 @@
 /**
- * Stamps requests with an era, so that a receiver can tell when a record or a peer's disk is too
- * old: see "Reaping tombstones" in docs/design.md.
+ * Stamps requests with an era, so that a receiver can tell when the record in a put, or its own
+ * disk, is too old: see "Reaping tombstones" in docs/design.md.
  */
 import type { RequestOf } from "../types/peer_messages.ts";
 
@@ -8,7 +8,7 @@ type Dated = RequestOf<"replica.put" | "boot.check">;
 
 /**
  * Returns the request with `era` added. For a put, pass the era in which the work that read the
- * record began. For a boot check, pass the node's own era. Era 0 is left out, as the default.
+ * record began. For a boot check, pass the node's durable era. Era 0, the default, is left out.
  */
 export function withEra<R extends Dated>(request: R, era = 0): R {
   return era === 0 ? request : { ...request, era };

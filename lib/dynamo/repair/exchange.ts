@@ -80,7 +80,7 @@ export class Exchange {
   constructor(
     readonly id: number,
     readonly peer: NodeId,
-    /** The ring's range boundaries (`Ring.grid`). Range numbers are valid only for this grid. */
+    /** A digest of the range boundaries (`Ring.grid`) to which the range numbers refer. */
     readonly grid: string,
     readonly startedAt: Micros,
     readonly rangesCompared: number,
@@ -116,7 +116,7 @@ export class Exchange {
     this.rangesDiffering += differing.length;
   }
 
-  /** Returns the exchange's next step, which asks for the children of at most `nodesMax` nodes. */
+  /** Returns the exchange's next step. A `children` step names at most `nodesMax` tree nodes. */
   next(nodesMax: number): Step {
     while (true) {
       if (this.frontier.length > 0) {

@@ -1,8 +1,8 @@
 /**
- * Queues *orders*: an operator's requests to run or pause anti-entropy. An order runs one exchange
- * with each peer that shares one of the requested ranges, and is answered after the last exchange.
- * A node runs one exchange at a time, so an order may have to wait. Peers that are down are
- * skipped, and reported as unreachable.
+ * Queues *orders*: an operator's requests to run or pause anti-entropy. An order to run it begins
+ * one exchange with each peer that shares a requested range, and is answered after the last
+ * exchange. A node runs one exchange of its own at a time, so an order may have to wait. Peers that
+ * are down are skipped, and reported as unreachable.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { AntiEntropyState, ExchangeOrder, ExchangeReport } from "../types/admin.ts";
@@ -56,7 +56,8 @@ export class ExchangeOrders {
       return;
     }
     if (pause !== undefined) antiEntropy.paused = pause;
-    // Begin to reread the dirty leaves, or they could differ in each exchange until the next tick.
+    // Begin to reread the tree leaves whose hashes may be wrong. Otherwise such a leaf could differ
+    // in every exchange until the next tick.
     if (exchange !== null) node.trees.resume(node.out);
     const peers = exchange === null ? [] : this.coOwners(ranges);
     this.orders.push({
@@ -107,9 +108,7 @@ export class ExchangeOrders {
     return this.orders[0]?.exchange === exchange;
   }
 
-  /**
-   * Handles the end of any exchange: keeps its report if it was ordered, and continues the orders.
-   */
+  /** Continues the orders after any exchange has ended. An ordered exchange's report is kept. */
   onOver(exchange: number, report: ExchangeReport): void {
     const [order] = this.orders;
     if (order === undefined) return;

@@ -16,7 +16,7 @@ export class ExchangeTurns {
     return this.returned() ?? this.inTurn(this.comparable(this.node.peers));
   }
 
-  /** Returns a peer that shares a range, has come back up, and has had no full exchange since. */
+  /** Returns a peer that shares a range, and has priority because it has come back up. */
   returned(): NodeId | undefined {
     return this.comparable([...this.node.liveness.returned].toSorted())[0];
   }

@@ -41,16 +41,16 @@ export class HintDelivery {
 export class Handoff {
   /** Finds the hints on the disk, and sets the pace of their delivery. */
   readonly runs: HintRuns;
-  /** For each target that is down, the earliest time at which its hints are checked for expiry. */
+  /** For each target that is down, the earliest time of the next check for expired hints. */
   private readonly expiryLooks = new Map<NodeId, Micros>();
-  /** The request ids of the hinted records that this node has accepted and not yet committed. */
+  /** The request ids of the hint deliveries that this node has accepted and not yet committed. */
   private readonly receiving = new Set<number>();
 
   constructor(private readonly node: NodeContext) {
     this.runs = new HintRuns(node, this);
   }
 
-  /** Makes all hints due for a check after a ring change, as targets may have lost their keys. */
+  /** Makes all hints due for a check, because a hint's target may no longer own the key. */
   onRing(): void {
     this.expiryLooks.clear();
     this.runs.onRing();
@@ -95,7 +95,7 @@ export class Handoff {
     const { run: { target }, place: { key } } = delivery;
     const siblings = record?.siblings ?? [];
     const hint = record === null ? undefined : hintOf(record, target);
-    // The hint index may name a record that has no such hint. Then only the index entry is removed.
+    // The hint index may name a record without a hint for the target. Only that entry is removed.
     const to = hint === undefined
       ? node.self
       : this.destination(delivery, node.out.now - hint.since);
@@ -167,8 +167,8 @@ export class Handoff {
   // The receiving end -----------------------------------------------------------------------------
 
   /**
-   * Returns true if this node accepts the put. Refuses a hinted record if `handoffReceiveMax` of
-   * them are being stored already. Puts with any other purpose are always accepted.
+   * Returns true if this node accepts the put. Refuses a put that delivers a hint if
+   * `handoffReceiveMax` such puts are being stored already. Accepts all other puts.
    */
   admit(id: number, request: PeerRequest & { method: "replica.put" }): boolean {
     const { handoffReceiveMax } = this.node.config;

@@ -5,8 +5,8 @@
  * acknowledged write.
  *
  * So the node asks all peers which keys they hold at that position. One answer with a key is
- * enough. If all peers have this node's ring and hold nothing, no other copy exists. If no key is
- * found and a call has failed, the next scan that meets the record asks again.
+ * enough. If all peers have this node's ring and name no key, no peer has a readable copy. If no
+ * key is found and a call has failed, the next scan that meets the record asks again.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { DamagedRecords } from "../requests/damaged_records.ts";
@@ -15,7 +15,7 @@ import { refusal } from "../types/errors.ts";
 import type { Event } from "../types/events.ts";
 import type { PeerReply, RequestOf } from "../types/peer_messages.ts";
 
-/** The most records that a lookup reads at one position. Keys share one only if MD5 collides. */
+/** The most records that a lookup reads at a position. Only an MD5 collision puts two there. */
 const KEYS_MAX = 256;
 
 /** One lookup, which asks all peers for the keys that they hold at one position of the ring. */
@@ -26,9 +26,7 @@ export class KeyLookup {
 }
 
 export class LostKeys {
-  /**
-   * The keys found for each position, kept until the record is replaced. Empty if no peer has any.
-   */
+  /** The keys that peers have named for each position, if any, until the record is replaced. */
   private readonly found = new Map<Position, readonly string[]>();
   /** Positions that wait for a lookup. One lookup runs at a time. */
   private readonly wanted = new Set<Position>();
@@ -43,7 +41,7 @@ export class LostKeys {
 
   /**
    * Returns the keys of the damaged records at the given positions. If some positions have not been
-   * looked up yet, queues their lookups and returns null.
+   * looked up yet, queues their lookups and returns null. A node without peers gets an empty list.
    */
   keysAt(positions: readonly Position[]): string[] | null {
     if (positions.length === 0 || this.node.peers.length === 0) return [];
@@ -56,9 +54,7 @@ export class LostKeys {
     return null;
   }
 
-  /**
-   * Forgets the lookup for a key whose record is readable again. Later damage needs a new lookup.
-   */
+  /** Forgets the lookup of a record that is readable again. Later damage needs a new lookup. */
   onChanged(key: string): void {
     if (this.found.size + this.wanted.size === 0) return;
     this.found.delete(positionOf(key));
@@ -115,7 +111,7 @@ export class LostKeys {
     this.questions.delete(id);
     const { node } = this;
     const keys = [...records.map(({ key }) => key), ...damaged];
-    // A node with another ring than the asker's must not answer that it has no key, because the
+    // A node whose ring differs from the asker's must not answer that it has no key, because the
     // lookup could then miss a copy that is moving:
     // 1. n1 asks, and n4 answers that it has nothing.
     // 2. n3 hands the range to n4, and drops its copy.

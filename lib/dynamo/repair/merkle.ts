@@ -154,7 +154,7 @@ export class MerkleTree {
     const start = BigInt(`0x${this.range.start}`);
     const whole = 1n << 128n;
     const length = (BigInt(`0x${this.range.end}`) - start + whole) % whole || whole;
-    // `leafOf` computes with only 53 bits of precision, so inner edges get a margin of 1/1024 leaf.
+    // `leafOf` computes with only 52 bits of precision, so inner edges get a margin of 1/1024 leaf.
     const leaves = BigInt(this.leaves);
     const room = length / (leaves * 1_024n);
     const low = first === 0 ? 0n : length * BigInt(first) / leaves - room;

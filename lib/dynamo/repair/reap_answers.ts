@@ -35,9 +35,7 @@ interface Look {
 
 interface Drop {
   readonly asker: Asker;
-  /**
-   * The number of keys still to drop, plus one until all have begun, so no answer is sent early.
-   */
+  /** The number of open drops, plus one until all have begun, so that no answer is sent early. */
   left: number;
 }
 
@@ -155,7 +153,7 @@ export class ReapAnswers {
     return [[round, refused]];
   }
 
-  /** Drops each tombstone, or shortens each value's clock, if the record still has that digest. */
+  /** Drops each key's tombstone, or shortens its clock, if the record has the given digest. */
   onDrop(asker: Asker, keys: readonly KeyDigest[]): void {
     const { node } = this;
     const id = node.out.nextId();
@@ -170,7 +168,7 @@ export class ReapAnswers {
 
   /**
    * Counts one key of a `reap.drop` as done, and answers the request after the last key. `reaped`
-   * is the key if its record is gone from this node's disk, and null otherwise.
+   * is the key if its record is known to be gone from this node's disk, and null otherwise.
    */
   onDropped(id: number, reaped: string | null = null): void {
     const drop = this.drops.get(id) as Drop;

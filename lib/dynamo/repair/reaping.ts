@@ -18,7 +18,7 @@
  *
  * Safety depends on no clock: the grace time, the length of an era and the lifetime of a watch only
  * decide how soon a tombstone goes. If a member is down, the round waits. If a member restarts or
- * the plan of the ring changes, the tombstones stay for a later pass over the disk.
+ * the members or their tokens change, the tombstones stay for a later pass over the disk.
  *
  * The same steps shorten the clocks of live values. A clock gains an entry for each actor that
  * writes the key, and a node has new actors after each start. These entries, the version's *past*,
@@ -26,8 +26,8 @@
  * the drop step clears the past, provided that the key has not changed during the round.
  *
  * A drop also removes the actor that is stored with the record, so that no dot is issued twice. The
- * next write of the key draws a new actor, unless its context covers all the dots that the old
- * actor issued for the key (`records/former_actors.ts`).
+ * next write of the key may reuse that actor only if the write's context covers all the dots that
+ * the actor issued for the key (`records/former_actors.ts`).
  */
 import type { NodeContext } from "../node_context.ts";
 import { isDeleted } from "../records/stored_state.ts";
@@ -71,9 +71,7 @@ export class ReapCall {
     readonly step: "ask" | "mark" | "drop",
     readonly plan: string,
     readonly era: number,
-    /**
-     * In an ask step, the keys that are asked about, with their records' digests. Otherwise empty.
-     */
+    /** In an ask step, the keys to be reaped, with their records' digests. Otherwise empty. */
     readonly keys: ReadonlyMap<string, TreeHash>,
     /** In a mark step, the rounds whose wait is over. Otherwise empty. */
     readonly rounds: readonly Round[],
@@ -99,9 +97,9 @@ export class Reaping {
   /** True while the timer for the next era is set. */
   private isWaiting = false;
   /**
-   * The last era that every member has confirmed as durable, and the plan of the ring at that time.
-   * This node raises the era only if both are still current. Another plan may have a new member,
-   * which has confirmed nothing and would fall two eras behind.
+   * The last era that every member has confirmed as durable, and the *plan* (the members and their
+   * tokens) at that time. This node raises the era only if both are still current. Another plan may
+   * have a new member, which has confirmed nothing and could fall two eras behind.
    */
   private reached = { era: 0, plan: "" };
 
@@ -115,9 +113,7 @@ export class Reaping {
     return this.underWay.size > 0;
   }
 
-  /**
-   * Abandons the rounds that began under another plan, since members or owners may have changed.
-   */
+  /** Abandons the rounds of reaping that began before the members or their tokens changed. */
   onRing(): void {
     const { planVersion } = this.node.membership;
     this.giveUp(this.rounds.filter(({ plan }) => plan !== planVersion));
@@ -132,8 +128,7 @@ export class Reaping {
 
   /**
    * Sends the next mark step, which may raise the era, and continues an unfinished pass over the
-   * disk. The era timer is set again only while rounds wait, so a node without rounds raises no
-   * era.
+   * disk. The era timer is set again only while a round of reaping waits for its mark step.
    */
   onEra(): void {
     this.markNext();
@@ -210,13 +205,15 @@ export class Reaping {
     return ring.primaries(range)[0] === self && !out.guard("reap-unsettled", ring.isMoving(range));
   }
 
-  /** True if `tombstoneGraceMs` has passed since the newest of the tombstones was written. */
+  /**
+   * True if `tombstoneGraceMs` has passed since the newest of the tombstones was written. Also true
+   * if a wrong clock has dated that tombstone more than the grace time into the future, because it
+   * might otherwise never be reaped.
+   */
   private isOld(siblings: Siblings): boolean {
     const { node } = this;
     const graceUs = node.config.tombstoneGraceMs * MICROS_PER_MS;
     const ageUs = node.out.now - Math.max(...siblings.map(({ stampUs }) => stampUs));
-    // A timestamp more than the grace time in the future comes from a wrong clock. Such a tombstone
-    // counts as old, or it might never be reaped.
     return ageUs >= graceUs || ageUs < -graceUs;
   }
 
@@ -240,6 +237,8 @@ export class Reaping {
    * members. The request also spreads the era and collects its confirmations, so it is sent even if
    * no round has waited long enough. An era lasts at least one timeout, so the previous `reap.mark`
    * has been answered or has reached its timeout.
+   *
+   * Does nothing if no round waits, a peer seems down, or a missing disk may still return.
    */
   private markNext(): void {
     const { node } = this;
@@ -274,9 +273,7 @@ export class Reaping {
     return new ReapCall(out.nextId(), step, planVersion, era, keys, rounds, waiting);
   }
 
-  /**
-   * Sends a request to each peer in `call.waiting`, and answers this node's own request locally.
-   */
+  /** Sends a request to each peer in `call.waiting`. This node answers its own request locally. */
   private send(call: ReapCall, requestFor: (member: NodeId) => PeerRequest): void {
     const { node } = this;
     const conversation = node.conversations.add(call, { kind: "self" });
@@ -313,18 +310,16 @@ export class Reaping {
   }
 
   /**
-   * Ends a step of reaping after a member has refused or timed out, or the plan has changed. After
-   * a failed ask or drop, a later pass over the disk finds the tombstones that this node still has.
-   * After a failed mark, the rounds keep waiting.
+   * Ends a step of reaping after a call has failed or timed out, or the members or their tokens
+   * have changed. After a failed ask or drop, a later pass over the disk finds the tombstones that
+   * this node still has. After a failed mark, the rounds keep waiting.
    */
   onFailed(call: ReapCall): void {
     this.node.conversations.end(call.id);
     for (const key of call.keys.keys()) this.underWay.delete(key);
   }
 
-  /**
-   * Ends the ask step: the keys that no member has refused become a round, which waits for eras.
-   */
+  /** Ends the ask step. The keys that no member has refused wait for the mark step as a round. */
   private onAsked({ replies, keys, plan }: ReapCall): void {
     const names = new Map<NodeId, string>();
     let { era } = this.node.membership;
@@ -358,7 +353,7 @@ export class Reaping {
       const left = new Map(round.keys);
       for (const [member, name] of round.names) {
         const answer = replies.get(member)?.rounds.find(([each]) => each === name);
-        // If a member has forgotten the round, as after a restart, none of its keys is dropped.
+        // If a member has forgotten the round, as after a restart, no key of the round is dropped.
         const refused = answer === undefined ? [...left.keys()] : answer[1];
         for (const key of refused) left.delete(key);
       }

@@ -23,8 +23,8 @@ import { sameSiblings, type Siblings } from "../versions/versions.ts";
 interface Watched {
   readonly round: string;
   /**
-   * The key's tombstone, once `onAsk` has read it. Stays empty if the key has a value, or if this
-   * node does not own the key.
+   * The key's tombstone, once the ask step of reaping has read it. Stays empty if the key has a
+   * value, or if this node does not own the key.
    */
   readonly tombstone: Siblings;
   state: "watched" | "marked" | "dropped";
@@ -83,7 +83,7 @@ export class TombstoneWatch {
     if (this.isUnchanged(round, key)) this.keys.set(key, { round, tombstone, state: "watched" });
   }
 
-  /** Ends the watch of a key whose record is unexpected or unreadable, so the key is refused. */
+  /** Ends the watch of a key whose record is unexpected or unreadable, so it is not reaped. */
   end(round: string, key: string): void {
     if (this.isUnchanged(round, key)) this.keys.delete(key);
   }

@@ -50,9 +50,7 @@ export class TreeKeeper {
   /** The range whose scrub began last; -1 before the first scrub. */
   private scrubbed = -1;
 
-  /**
-   * The latest ring, while its trees wait to be rebuilt after a change of boundaries; else null.
-   */
+  /** The latest ring, if its range boundaries need a rebuild that has not begun; else null. */
   private nextRing: Ring | null = null;
 
   /** `page` is the most records that one disk scan reads. */
@@ -155,7 +153,7 @@ export class TreeKeeper {
     if (this.incomplete.delete(`${range}/${leaf}`)) this.markDirty(range, [leaf]);
   }
 
-  /** Makes the key's leaf dirty, because its record on the disk is unknown. */
+  /** Queues the key's leaf to be reread, because the key's record on the disk is unknown. */
   onUnknownChange(key: string): void {
     const leaf = this.leafOf(positionOf(key));
     if (leaf !== undefined) this.dirty.add(leaf);
