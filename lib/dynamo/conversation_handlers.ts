@@ -58,7 +58,7 @@ interface FailedCall {
 
 /** The result of checking a conversation for nodes that have not answered in time. */
 export interface Silence {
-  /** The nodes that this check has found to be late. */
+  /** The nodes that have just become late. Left empty for a listing or a forwarded request. */
   readonly nodes: readonly NodeId[];
   /** The key of the delayed get or put. Null for any other conversation. */
   readonly key: string | null;
@@ -261,7 +261,7 @@ function background<C extends AnyCoordinator>(
   return { onReply, onFailed: end, onTimeout: end };
 }
 
-/** Returns the `Silence` of a get or put that has just stopped waiting for `nodes`. */
+/** Returns the `Silence` of a get or put that has just found `nodes` to be late. */
 function silenceIn(
   node: NodeContext,
   { key, responses, options }: GetCoordinator | PutCoordinator,

@@ -28,7 +28,7 @@ export type Origin = Requester & {
 };
 
 type Requester =
-  /** A client of this node. `isLastResort` is set if no other node took the forwarded request. */
+  /** A client of this node. `isLastResort` is set if forwarding found no coordinator. */
   | { readonly kind: "client"; readonly request: number; readonly isLastResort?: true }
   /** A peer that forwarded a read. */
   | { readonly kind: "peer"; readonly request: number }
@@ -42,11 +42,11 @@ export interface Conversation<C extends Coordinator = Coordinator> {
   readonly origin: Origin;
   readonly calls: number[];
   /**
-   * This node's era when the conversation began. Every record that the conversation holds was read
-   * in that era or a later one: see "Reaping tombstones" in docs/design.md.
+   * This node's era when the conversation began. A record that the conversation reads and then
+   * sends carries this era, so that old copies expire: see "Reaping tombstones" in docs/design.md.
    */
   readonly era: number;
-  /** The size of the values that the conversation has received. It keeps them until it ends. */
+  /** The size of the values that the conversation has received, and holds until it ends. */
   bytes: number;
 }
 
@@ -54,7 +54,7 @@ export interface Call {
   readonly conversation: number;
   readonly to: NodeId;
   readonly sentAt: Micros;
-  /** The size of the values that the call has sent. They count as held until the call ends. */
+  /** The size of the values that the call has sent, which count as held until the call ends. */
   readonly bytes: number;
   readonly debt: Debt;
 }
@@ -65,7 +65,7 @@ interface Signs {
   answeredAt: Micros;
   /** When the last reply or request arrived from the peer. */
   heardAt: Micros;
-  /** The peer's latest measured delay: the time of a reply, or the wait so far for a late call. */
+  /** The peer's latest delay: how long a reply took, or how long a late call had been open. */
   delayUs: Micros;
   /** When `delayUs` was measured. */
   delayAt: Micros;
@@ -81,7 +81,7 @@ const NO_SIGNS: Readonly<Signs> = {
   quickestUs: 0,
 };
 /**
- * The time in which a peer's `quickestUs` doubles, unless a reply is quicker than that. Without
+ * In this time, a peer's quickest recent delay (`quickestUs`) can grow two- to threefold. Without
  * this growth, a link that has become slower for good would always look busy.
  */
 const QUICKEST_GROWS_US = 60_000_000;
@@ -123,7 +123,7 @@ export class Conversations implements PeerView {
 
   constructor(private readonly membership: Members, private readonly bytesMax: number) {}
 
-  /** True if so few bytes are held that background work may begin to copy another record. */
+  /** True if so few bytes are held that background work may have several records in flight. */
   get hasRoom(): boolean {
     return this.bytes < this.bytesMax;
   }
@@ -177,7 +177,6 @@ export class Conversations implements PeerView {
     return Array.from(this.open.entries(), ([, conversation]) => conversation);
   }
 
-  /** True if the coordinator of any open conversation satisfies `isMeant`. */
   some(isMeant: (coordinator: Coordinator) => boolean): boolean {
     for (const [, { coordinator }] of this.open.entries()) if (isMeant(coordinator)) return true;
     return false;
@@ -281,8 +280,8 @@ export class Conversations implements PeerView {
 
   /**
    * True if the node owes a reply, and has been silent for longer than both `afterUs` and
-   * `LATE_FACTOR` times its usual silence. A late node need not have failed, but requests prefer
-   * other nodes.
+   * `LATE_FACTOR` times its usual silence. A late node need not have failed, but a forwarded
+   * request goes to other nodes first.
    */
   isLate(node: NodeId, afterUs: Micros, now: Micros): boolean {
     const debt = this.debts.get(node);
@@ -311,7 +310,7 @@ export class Conversations implements PeerView {
     return this.debts.get(node)?.calls ?? 0;
   }
 
-  /** Returns the node's read latency; undefined if it was never called, or has been forgotten. */
+  /** Returns the peer's usual latency for reads; undefined if the peer has no statistics. */
   readLatency(node: NodeId): ReadLatency | undefined {
     return this.debts.get(node)?.readLatency;
   }

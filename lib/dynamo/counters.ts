@@ -8,7 +8,7 @@ export interface Counters {
   requestsServed: number;
   /** Admitted requests of this node's own clients that were answered with an error. */
   requestsFailed: number;
-  /** Requests, forwarded ones included, that were refused because too much was in progress. */
+  /** Requests, forwarded ones included, refused at this node's limits on requests and bytes. */
   overloaded: number;
   /** Attempts to forward a request. A request that is tried at two nodes counts twice. */
   forwards: number;
@@ -40,7 +40,7 @@ export interface Counters {
   reaped: number;
   /** Damaged records that were repaired, from other nodes' copies or from this node's cache. */
   recovered: number;
-  /** Transfers to this node that ended with the reply of another node as register writer. */
+  /** Ranges that this node has taken over, except those whose register it advanced itself. */
   rangesTaken: number;
   /** Records that this node has fetched and merged, in transfers and in refills. */
   keysTaken: number;
@@ -56,7 +56,7 @@ export interface Counters {
 /** The failure detector's view of one peer. */
 export interface PeerHealth {
   readonly up: boolean;
-  /** The suspicion level. Null if gossip is off, or if the peer is not watched yet. */
+  /** The suspicion level. Null if the peer is not watched, as is usual while gossip is off. */
   readonly phi: number | null;
   /** Why the peer is believed down. Null if the peer is believed up, or is not watched yet. */
   readonly cause: DownCause | null;

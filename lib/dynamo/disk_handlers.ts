@@ -117,8 +117,8 @@ export function onDiskEvent(
 ): void {
   const user = parts.node.out.takeDiskUser(event.id);
   const handle = HANDLERS[user][event.kind] as Handle<Outcome> | undefined;
-  // A scan from an earlier boot in the same process can end during this boot. Its id is unknown, so
-  // its user defaults to "records", which has no handler for scans.
+  // An event with an unknown id must be ignored. Its user defaults to "records", which ignores
+  // unknown loads and stores, and has no handler for scans.
   handle?.(parts, event, completions);
 }
 

@@ -24,17 +24,17 @@ const OTHER = ["other", "other"] as const;
 interface PeerMethodEntry<M extends PeerMethod> {
   readonly legs: CallLegs;
   /**
-   * By default, a call is refused if its caller or its receiver was removed, because a removed node
-   * may hold values whose tombstones have been reaped. A receiver that waits for a restore, or
-   * whose disk may be outdated, refuses too. A method can be exempt from this check:
+   * By default, a call is refused if its caller or its callee was removed, because a removed node
+   * may hold values whose tombstones have been reaped. A callee that waits for a restore, or whose
+   * disk may be outdated, refuses too. A method can be exempt from this check:
    *
    * - `answered`: the call reaches its handler, so that a node can learn of its own removal.
    * - `refused-there`: the method's handler makes the check itself.
    */
   readonly removed?: "answered" | "refused-there";
   /**
-   * True if the reply reveals the disk's records. A restarted node refuses such a call while its
-   * disk may still turn out to be outdated: see `Recovery.withholdsFrom`.
+   * True if the call could spread deleted values from an outdated disk. A restarted node refuses
+   * such a call while it withholds its records from the caller: see `Recovery.withholdsFrom`.
    */
   readonly showsDisk?: true;
   answer(parts: Parts, id: number, request: RequestOf<M>, from: NodeId): void;

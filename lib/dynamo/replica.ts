@@ -157,7 +157,7 @@ export class Replica {
     return this.node.recovery.restoring;
   }
 
-  /** The name of a restore that a member waits for but this node was not started with, or null. */
+  /** The last restore that a member asked about but this node was not started with, or null. */
   get missedRestore(): string | null {
     return this.parts.recoveryDriver.restore.missed;
   }
@@ -178,7 +178,7 @@ export class Replica {
 
   /** The start of each range of this node that it knows to be lost: see `recovery/holdings.ts`. */
   get lostRanges(): Position[] {
-    // An empty disk that waits for a restore has not asked any owner for its ranges yet.
+    // A node that waits for a restore has not tried to copy its ranges yet, so none counts as lost.
     return this.restoring === null ? this.parts.recoveryDriver.copying.lost : [];
   }
 
@@ -212,7 +212,7 @@ export class Replica {
     return this.parts.recoveryDriver.disk.life;
   }
 
-  /** Returns the last life of the peer that this node has heard of, or null if there is none. */
+  /** Returns the last life of the peer that this node has recorded, or null if there is none. */
   remembers(peer: NodeId): Life | null {
     return this.node.lives.of(peer);
   }
@@ -243,7 +243,7 @@ export class Replica {
     return this.parts.gossipDriver.heartbeatOf(node);
   }
 
-  /** True if no range is moving, no orphaned copy is left, and recovery has nothing to do. */
+  /** True if this node has no work left for membership changes, orphaned copies or recovery. */
   get isAtRest(): boolean {
     return this.parts.acts.isAtRest && this.parts.recoveryDriver.isAtRest;
   }
@@ -281,7 +281,7 @@ export class Replica {
     return this.node.trees;
   }
 
-  /** True if the Merkle trees include the record. They omit marked tombstones and lost records. */
+  /** False for the records that Merkle trees omit: marked tombstones, and marks of a loss. */
   isCompared(record: StoredRecord): boolean {
     return this.node.tombstones.visible([record]).includes(record);
   }

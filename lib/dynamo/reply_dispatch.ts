@@ -41,7 +41,7 @@ export class ReplyDispatch {
     } else node.liveness.onAnswer(call);
     this.parts.recoveryDriver.onContact(call.to);
     if (reply.status === "error") this.learnFrom(reply.error);
-    // The coordinator choice `fastest` forwards to the owner whose last read was the quickest.
+    // The coordinator choice `fastest` prefers the owner whose last read was the quickest.
     if (conversation.coordinator.kind === "get") node.conversations.noteRead(call, node.out.now);
     handler.onReply(this.parts, conversation, reply, call.to);
   }

@@ -97,8 +97,7 @@ export class StorageCompletions {
     const { out } = this.node;
     this.parts.lostKeys.onChanged(key);
     this.siblingWatch.note(key, siblings.length);
-    // Only values count as siblings here: a client that reads a value and a tombstone sees one
-    // value.
+    // The `siblings` observation counts only values, because a read shows clients no tombstones.
     const values = valuesOf(siblings).length;
     if (values > 1) out.emit({ type: "siblings", key, count: values });
     const isHandOver = change.kind === "hint-done" || change.kind === "let-go";
@@ -175,7 +174,7 @@ export class StorageCompletions {
         this.noteLeftBehind(key);
         break;
       case "rewrite":
-        // The Merkle tree has left the damaged record out. This call makes the tree scan the
+        // The Merkle tree may have left the damaged record out. This call makes the tree scan the
         // record's leaf again, and that scan retries the rewrite.
         this.node.tombstones.onUnknownChange(key);
         break;

@@ -4,9 +4,9 @@
 export type DownCause =
   /** No new heartbeat has arrived for so long that phi has reached its threshold. */
   | "silent"
-  /** A call could not be delivered, for example because the port is closed. */
+  /** A call could not be delivered, as when the port is closed, or got the error `removed`. */
   | "refused"
-  /** At least three calls have failed or been late since the node's last message. */
+  /** Calls have failed or been late at least three times since the node's last message. */
   | "unanswered";
 
 /** Describes the cause for people, such as "phi 9.1: no heartbeat". `phi` is null if unknown. */

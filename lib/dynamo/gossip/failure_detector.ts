@@ -1,6 +1,6 @@
 /**
  * Decides which peers this node believes to be up. Each node has its own belief, which needs no
- * agreement. Requests skip a peer that is believed down, but the peer stays a member (SOSP 2007,
+ * agreement. Requests avoid a peer that is believed down, but the peer stays a member (SOSP 2007,
  * section 4.8.3). There are two kinds of evidence:
  *
  * - *Heartbeats*, which gossip spreads. The suspicion level phi says how unlikely the present
@@ -22,7 +22,7 @@ interface DetectorConfig {
   readonly phiWindow: number;
 }
 
-/** The weight of a call that certainly did not arrive. One such call makes a peer a suspect. */
+/** The weight of a refused call, such as to a closed port. One refusal makes a peer a suspect. */
 const REFUSED_WEIGHT = 3;
 /** The weight of a call that was cut off, or that is still unanswered after `patienceMs`. */
 const UNANSWERED_WEIGHT = 1;

@@ -1,8 +1,8 @@
 /**
  * Keeps the states that nodes gossip about, and reconciles them by push-pull (Demers et al., 1987;
- * SOSP 2007, section 4.8.1). In each interval, a node sends a random peer a digest of its states.
- * The peer replies with the states that it has in a newer version, and asks for those that it has
- * in an older one. News reaches n nodes in about log3 n + log2 ln n rounds.
+ * SOSP 2007, section 4.8.1). In each interval, a node compares its states with those of a random
+ * peer. Each of the two nodes then takes the states that the other has in a newer version. News
+ * reaches n nodes in about log3 n + log2 ln n rounds.
  *
  * Each node is the only writer of its own state, and raises its heartbeat with every change. So
  * states are ordered by (incarnation, heartbeat), and the newer state wins whichever node sends it.
@@ -78,7 +78,7 @@ type DigestLine = readonly [
 ];
 
 interface Reconciliation {
-  /** The states to send to the peer: those that it lacks, or has older or from another boot. */
+  /** The states that the peer lacks, or has in an older version or from another boot. */
   readonly newer: readonly NodeState[];
   /** The nodes whose state this node lacks, or has in an older version than the peer. */
   readonly wanted: readonly NodeId[];
@@ -115,8 +115,8 @@ export class GossipCore {
 
   /**
    * Chooses the length of the next adaptive interval: the shortest after a change, and otherwise a
-   * longer one than the last. The length must not change within an interval, because peers are told
-   * the length and expect the next heartbeat by its end.
+   * longer one than the last, up to a limit. The length must not change within an interval, because
+   * peers are told the length and expect the next heartbeat by its end.
    */
   adapt(): void {
     if (!this.adaptive) return;

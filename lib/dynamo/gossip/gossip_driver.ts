@@ -4,8 +4,8 @@
  *
  * Usually only the *counts* have changed: the heartbeats and the numbers of writes. So a round
  * begins with the counts and a fingerprint of everything else, and the peer replies with the
- * differences of its own counts. A digest that names every node follows only if the fingerprints
- * differ.
+ * differences of its own counts. A digest that names every node follows if the counts cannot be
+ * compared, as when the fingerprints differ.
  */
 import type { Conversation } from "../conversations.ts";
 import {
@@ -46,7 +46,7 @@ export class GossipRound {
  * and then, so that the ring cannot stay logically partitioned (SOSP 2007, section 4.8.2).
  */
 const SEEDS = 3;
-/** On average, one gossip tick in this many also contacts a seed. */
+/** While any peer is believed up, about one gossip tick in this many also contacts a seed. */
 const SEED_EVERY = 10;
 /**
  * Each gossip tick comes early by a random time of up to half this percentage of the interval, so

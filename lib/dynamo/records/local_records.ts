@@ -49,8 +49,8 @@ export class LocalRecords {
   /**
    * How the last store of a record failed; null if it succeeded. While this field is set, a write
    * is sent to the replicas only after it is stored. The reason is that each failed store of a sent
-   * write retires all actors of this node, which lengthens clocks. The exceptions are writes that
-   * are buffered, and writes that no other node can coordinate.
+   * write retires all actors of this node, which lengthens clocks. The exceptions are buffered
+   * writes, and all writes of a store if one of them has no other coordinator.
    */
   storeFailure: StoreFailure | null = null;
 
@@ -80,7 +80,7 @@ export class LocalRecords {
     return false;
   }
 
-  /** Returns the range's keys whose store is in progress, but was already sent or acknowledged. */
+  /** Returns the range's keys that were sent or acknowledged, but are still being stored. */
   keysSentWithin(start: Position, end: Position): string[] {
     const keys: string[] = [];
     for (const { key, sent } of this.works.values()) {
@@ -310,8 +310,8 @@ export class LocalRecords {
   /**
    * True if this node may drop its copy of the key: it neither owns the key nor is about to, and no
    * read of the key is open. A read that began while this node owned the key counts as an owner's
-   * answer, so it must still find the record. Reads for reaping are ignored, because reaping asks
-   * again and again until the copy is gone.
+   * answer, so it must still find the record. Reads for reaping are ignored: reaping asks again and
+   * again until the copy is gone, so those reads could keep the copy for ever.
    */
   private mayLetGo(key: string): boolean {
     for (const [, each] of this.reads.entries()) {
@@ -329,7 +329,7 @@ export class LocalRecords {
     const change = work.waiting.find((each) => each.kind === "recover");
     if (unreadable && change !== undefined) {
       work.waiting = work.waiting.filter((each) => each !== change);
-      // The damaged record's actor is unknown, so the key's next write draws a new actor.
+      // The damaged record's actor is unknown, so the replacement is stored without an actor.
       work.record = { key: work.key, siblings: change.siblings };
       if (!this.owner.ownership.isForeign(work.key)) work.record = markedIfEmpty(work.record);
       work.applied = [{ change, context: null, refusal: null }];

@@ -70,7 +70,7 @@ export type Read =
   }
   /** A read with which this node checks whether a key's tombstone may be reaped. */
   | { readonly kind: "reap"; readonly look: number }
-  /** A read for a peer that wants to drop its orphaned copy, and asks what this node holds. */
+  /** A read for `orphan.check`, by which a peer asks whether this node has the same record. */
   | { readonly kind: "orphan"; readonly request: number };
 
 /** A read that waits for the disk. */

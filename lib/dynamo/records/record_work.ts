@@ -112,9 +112,10 @@ export function refusals({ key, waiting }: Work, error: DynamoError): StorageCom
 
 /**
  * True if the disk must be tested, by storing the record unchanged, before a waiting write is
- * applied. Unlike a full disk, a failing disk may keep a store that it reports as failed. A write
- * that had been tried on such a disk could not be passed to another coordinator, because it might
- * then exist twice. There is no test if one of the writes has no other coordinator anyway.
+ * applied. The test is due if the last store failed and the disk was not full. Unlike a full disk,
+ * a failing disk may keep a store that it reports as failed. A write that had been tried on such a
+ * disk could not be passed to another coordinator, because it might then exist twice. There is no
+ * test if one of the writes has no other coordinator anyway.
  */
 export function needsProbe({ waiting }: Work, failure: StoreFailure | null): boolean {
   return failure === "other" && waiting.some(({ kind }) => kind === "write") &&
@@ -123,9 +124,9 @@ export function needsProbe({ waiting }: Work, failure: StoreFailure | null): boo
 
 /**
  * Returns the outcomes that need not wait for the store that has just begun, and sets
- * `work.buffered` and `work.sent`. A buffered change is complete at once. Any other write gets the
- * outcome `storing`, which lets its coordinator send it. After a failed store, `storing` is given
- * only if one of the writes has no other coordinator.
+ * `work.buffered` and `work.sent`. Unless it was refused, a buffered change is complete at once,
+ * and any other write gets the outcome `storing`, which lets its coordinator send it. After a
+ * failed store, `storing` is given only if one of the writes has no other coordinator.
  */
 export function outcomesAhead(work: Work, failure: StoreFailure | null): StorageCompletion[] {
   const { key, record: { siblings }, applied } = work;

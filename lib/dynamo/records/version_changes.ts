@@ -43,7 +43,7 @@ export interface RecordOwner {
   };
   readonly hints: HintBook;
   readonly disk: DiskLatency;
-  /** Is told of every stored change, and knows which reaped tombstones a merge must ignore. */
+  /** The watch on keys being reaped. It is told of each store, and knows dropped tombstones. */
   readonly tombstones: TombstoneWatch;
 }
 
@@ -109,8 +109,8 @@ export class VersionChanges {
   }
 
   /**
-   * Returns an error if the change needs a new hint and this node has no room for it; else null.
-   * The coordinator then asks another stand-in.
+   * Returns an error if the change needs a new hint and this node has no room for it; else null. A
+   * coordinator that gets this error from a peer asks another stand-in.
    */
   private hintRefusal({ key, record, stored }: Work, target: NodeId | null): DynamoError | null {
     if (target === null || hintOf(record, target) !== undefined) return null;

@@ -1,7 +1,7 @@
 /**
  * A 64-bit digest of text, as two 32-bit halves. The hash is fast, and the same on every JavaScript
  * engine. It is not cryptographic, since a forger would need the cluster's secret anyway. It has
- * two lanes of multiplications and xor-shifts, with MurmurHash3's constants and finalizer.
+ * two lanes of multiplications and xor-shifts, and ends with MurmurHash3's finalizer.
  */
 export interface Digest64 {
   readonly high: number;

@@ -1,7 +1,7 @@
 /**
  * A priority queue of future events, ordered by time. Events with the same time come out in the
- * order in which they were pushed (as in turmoil's `scheduler.rs`). A replica keeps its deadlines
- * in such a queue, and the simulator keeps all its events in one.
+ * order in which `push` added them (as in turmoil's `scheduler.rs`). A replica keeps its deadlines
+ * in such a queue, and the simulator normally keeps its events in one.
  *
  * A library such as tinyqueue does not fit, because a copy of a run must copy the queue. Also, this
  * binary heap moves only numbers in typed arrays, while each item stays in its slot. Moving the
@@ -37,8 +37,8 @@ export class EventQueue<T> {
   }
 
   /**
-   * Adds an item that comes before all items that `push` adds for the same time, earlier or later.
-   * Among early items with the same time, the one with the lowest `order` comes first.
+   * Adds an item ahead of all items with the same time that `push` has added or will add. Among
+   * early items with the same time, the one with the lowest `order` comes first.
    */
   pushEarly(at: number, order: number, item: T): void {
     this.insert(at, EARLY + order, item);
