@@ -14,8 +14,8 @@ export interface Place {
   /** The primary for which `node` stands in; null if `node` is asked as a primary. */
   readonly standsInFor: NodeId | null;
   /**
-   * The slot of `node` in the key's range; null if `node` is no owner. A quorum counts each slot
-   * once, and each copy without a slot separately.
+   * The slot of `node` in the key's range; null if the request does not know `node` as an owner. A
+   * quorum counts each slot once, and each copy without a slot separately.
    */
   readonly slot: number | null;
 }
@@ -120,8 +120,8 @@ export class Placement {
   }
 
   private take(node: NodeId, standsInFor: NodeId | null): Place {
-    // A stand-in may have become an owner since the request began. Its copy then counts for its
-    // slot.
+    // If `successorOf` has brought a newer ring, a stand-in may be an owner in that ring. The
+    // stand-in's copy then counts for its slot.
     const slot = this.slotOf(node) ?? this.ring.slotOf(this.range, node) ?? null;
     // An owner whose disk is not confirmed may coordinate as a stand-in, and is then no primary.
     const primary = standsInFor === null && this.primaries.includes(node);
@@ -135,8 +135,8 @@ export class Placement {
   /**
    * Chooses the successor of `node`, a primary that has given the range up since the request began.
    * The successor is the owner that has `node`'s slot in the newer `ring`, however many moves lie
-   * between. Returns undefined if `node` is still an owner, if no owner has the slot, or if the
-   * slot's owner already takes part in the request.
+   * between. Returns undefined if `node` was no primary or is still an owner, if no owner has the
+   * slot, or if the slot's owner is already a primary or stand-in of the request.
    */
   successorOf(node: NodeId, ring: Ring, range: number): Place | undefined {
     const owners = ring.primaries(range);

@@ -5,8 +5,8 @@
  * Equal numbers of tokens do not give equal loads. A node holds a replica of each range whose walk
  * reaches one of the node's tokens, and two neighbouring tokens share most of their ranges. So each
  * choice is judged by how evenly it spreads the replicas. A joining node takes one partition at a
- * time, the best of a random sample. Each partition of a leaving node goes to the member that is
- * best for it. No other token changes its owner.
+ * time, the best of a random sample. Each partition of a leaving node goes to the member with which
+ * the ring is most even. No other token changes its owner.
  */
 import type { NodeId } from "../types/ids.ts";
 import { type Random, shuffled } from "../types/random.ts";
@@ -20,8 +20,8 @@ import { ownersAmong } from "./zones.ts";
  */
 const CANDIDATES = 16;
 /**
- * Sets the price of copying a replica. An avoidable copy pays off only if it narrows a gap between
- * two nodes' replica counts of roughly this share of the mean, or more.
+ * Sets the price of copying a replica. Moving a replica lowers the sum of the squared replica
+ * counts by about that price if the two nodes' counts differ by this share of the mean.
  */
 const GAP_MIN = 0.07;
 /** Weights the extra cost of a node above the mean, since the busiest node limits the cluster. */
@@ -51,7 +51,7 @@ export function takePartitions(
   return layout.tokens();
 }
 
-/** Returns the tokens after those of all other nodes have been given to the `staying` members. */
+/** Returns the tokens after the `staying` members have taken over all other nodes' tokens. */
 export function givePartitions(
   ring: RingState,
   staying: readonly RingMember[],

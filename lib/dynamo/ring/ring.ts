@@ -53,7 +53,7 @@ export class Ring {
   private readonly zoneCount: number;
   private readonly plannedByRange: (readonly NodeId[] | undefined)[];
   private cachedSteps: readonly OwnerStep[] | undefined;
-  /** Each range's next step: null if the range needs none, undefined if not computed yet. */
+  /** The next change of each range's owners: null if none is needed, undefined if not known yet. */
   private readonly stepByRange: (OwnerStep | null | undefined)[];
   private cachedGrid: string | undefined;
   private cachedHolders: number | undefined;
@@ -100,7 +100,7 @@ export class Ring {
 
   /**
    * Returns the range's present owners, in the order of the preference list. A range has N distinct
-   * owners, unless the cluster has fewer nodes or the range has yet to gain an owner.
+   * owners, or fewer if the cluster has fewer nodes or a further owner has yet to be added.
    */
   primaries(range: number): readonly NodeId[] {
     return this.state.segments?.[range]?.owners ?? this.planned(range);
@@ -273,7 +273,7 @@ export class Ring {
     return this.slots(range)[this.primaries(range).indexOf(node)];
   }
 
-  /** Returns the register that the step would give its range, with the epoch raised by one. */
+  /** Returns a range's register after a change of its owners, with the epoch raised by one. */
   registerAfter(step: OwnerStep): RangeRegister {
     const { start, end } = this.range(step.range);
     const epoch = this.epochOf(step.range) + 1;
@@ -303,7 +303,7 @@ export class Ring {
     return this.cachedGrid ??= md5Of(this.starts.join()).slice(0, 12);
   }
 
-  /** The next step of each range whose owners differ from the planned owners, or their order. */
+  /** The next step of each range whose owners are not yet the planned ones in the planned order. */
   get steps(): readonly OwnerStep[] {
     return this.cachedSteps ??= this.state.segments === undefined ? [] : this.findSteps();
   }
@@ -317,7 +317,7 @@ export class Ring {
     return this.tokenPositions[lastAtOrBelow(this.tokenPositions, position)] === position;
   }
 
-  /** True if the range has a step left to make before its owners are as planned. */
+  /** True if the range's owners, or their order, are not yet as the tokens say. */
   isMoving(range: number): boolean {
     return this.steps.some((step) => step.range === range);
   }
@@ -341,7 +341,7 @@ export class Ring {
     return { range, sender, receiver };
   }
 
-  /** Returns the owners after a step: the planned owners in their order, then any others. */
+  /** Returns a range's owners after a step, in the planned order and with unplanned owners last. */
   after({ range, sender, receiver }: OwnerStep): readonly NodeId[] {
     const planned = this.planned(range);
     const owners = this.primaries(range).filter((id) => id !== sender);

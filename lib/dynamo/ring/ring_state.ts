@@ -46,9 +46,9 @@ export interface RingState {
    */
   readonly zoneRule?: ZoneRule;
   /**
-   * The present owners of each range, sorted by start and without local marks. The list is absent
-   * until the membership first changes, and the owners are then the ones that the tokens give.
-   * After a change, each range catches up with the tokens by replacing one owner at a time.
+   * The present owners of each range, sorted by start and without local marks. Until the membership
+   * first changes, the list is absent and the tokens determine the owners. After a change, each
+   * range catches up with the tokens by replacing one owner at a time.
    */
   readonly segments?: readonly Segment[];
 }
@@ -113,8 +113,9 @@ export interface Segment {
    * register only if that register names this node as an owner.
    *
    * - Until a transfer has copied everything, `filled` is absent.
-   * - After the transfer, while `owners` lacks this node, `filled` is true. The node may already be
-   *   an owner without having heard of it, so it must not leave (`Membership.mayOwnUnheard`).
+   * - After the transfer, while the segment keeps the transfer's epoch, `filled` is true. The node
+   *   may already be an owner without having heard of it, so it must not leave
+   *   (`Membership.mayOwnUnheard`).
    * - When a register adds this node to `owners`, `filled` stays true, and tells recovery that the
    *   range came with its data. The next merge of membership entries drops the mark.
    * - When a refill begins, `filled` is dropped, because it describes an earlier state of the disk.

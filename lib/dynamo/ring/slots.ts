@@ -4,8 +4,8 @@
  *
  * Two ranges that are joined have the same owners, but an owner may have a different slot in each.
  * In that case the joined range gets new slot numbers, from the next *series*. Slots of different
- * series cannot be compared, so a request that began in an earlier series asks no node that has
- * become an owner in a later one (`Placement.isRenumbered`).
+ * series cannot be compared, so a request that began in an earlier series skips each node that it
+ * finds to be a new owner in a later series (`Placement.isRenumbered`).
  */
 
 /** The number of slots in a series. A range never has this many owners. */

@@ -11,8 +11,8 @@ export type AdminRequest =
   | ExchangeOrder
   | MembershipOrder
   /**
-   * Accepts a loss of data. `ranges` has the starts of ranges. Those of them that this node owns
-   * count as complete from then on, and each doubt ends whose ranges are all listed.
+   * Accepts a loss of data. `ranges` lists ranges by their starts. Each listed range that this node
+   * owns counts as complete from then on, and a doubt ends if all its ranges are listed.
    */
   | { readonly method: "loss.accept"; readonly ranges: readonly Position[] };
 
@@ -51,8 +51,8 @@ interface TransferState {
 export interface ExchangeOrder {
   readonly method: "anti-entropy";
   /**
-   * What to compare at once: one range, the range of one key, or all ranges if the object is empty.
-   * Null compares nothing.
+   * The ranges to compare now: one range, the range of one key, or all ranges if the object is
+   * empty. Null compares nothing.
    */
   readonly exchange: { readonly range?: number; readonly key?: string } | null;
   /** True pauses scheduled anti-entropy and the scrub. False, or a restart, resumes them. */

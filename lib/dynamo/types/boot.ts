@@ -18,7 +18,6 @@ export const SETTLED = "whole";
  */
 export type DiskCondition = typeof SETTLED | "recovering";
 
-/** The state that a disk stores about itself. */
 export interface DiskState {
   /** The incarnation of the present start. The disk's next start gets a higher incarnation. */
   readonly incarnation: number;
@@ -40,7 +39,7 @@ export interface Boot {
   readonly incarnation: number;
   /** A random number below {@link BOOT_NUMBERS} that tells apart starts with one incarnation. */
   readonly bootNumber: number;
-  /** The disk's count of changes before this start. Every durable change raises the count. */
+  /** How many changes the disk had committed before this start, as in `Life.writes`. */
   readonly writes: number;
   /** The previous start, as the disk remembers it; absent if the disk records no earlier start. */
   readonly previous?: { readonly incarnation: number; readonly bootNumber: number };

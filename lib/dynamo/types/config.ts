@@ -32,8 +32,8 @@ export const COORDINATOR_CHOICES: readonly CoordinatorChoice[] = [
 
 /**
  * When a replica acknowledges a write. With `commit`, it does so once the write is on its disk.
- * With `buffered`, it does so from memory, except for one replica of each write, which still
- * commits first (SOSP 2007, section 6.1).
+ * With `buffered`, it does so from memory, but the first peer to which the coordinator sends the
+ * write still commits first (SOSP 2007, section 6.1).
  */
 type Durability = "commit" | "buffered";
 export const DURABILITIES: readonly Durability[] = ["commit", "buffered"];
@@ -90,8 +90,8 @@ export interface TunableConfig {
   /** The most keys that one anti-entropy exchange repairs at once. */
   readonly antiEntropyKeysMax: number;
   /**
-   * A disk is busy while more than 1% of the last minute's accesses took longer than this time.
-   * Background work then waits or slows down (SOSP 2007, section 6.5).
+   * A disk in use is busy while more than 1% of the last minute's sampled accesses took longer than
+   * this time. Background work then waits or slows down (SOSP 2007, section 6.5).
    */
   readonly storageSlowMs: number;
   /** The most hints that a node sends to one target at once. */
@@ -104,7 +104,7 @@ export interface TunableConfig {
   readonly transferKeysMax: number;
   /** The most requests of its own clients that a node serves at once. Further requests get 503. */
   readonly requestsMax: number;
-  /** A node refuses requests while its open requests and repairs hold this many bytes or more. */
+  /** A node refuses requests while requests and repairs hold at least this many value bytes. */
   readonly requestBytesMax: number;
   /** A write is refused (409) if it would raise a key's number of siblings above this limit. */
   readonly siblingsMax: number;

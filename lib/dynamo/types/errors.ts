@@ -11,9 +11,9 @@ import type { NodeId } from "./ids.ts";
 export type ErrorCode =
   /** The request is malformed or has a value out of range. Nothing was done. */
   | "invalid"
-  /** Too few replicas answered in time. */
+  /** Too few replicas succeeded in time, or no coordinator took or answered a forwarded request. */
   | "quorum-not-met"
-  /** The node has reached a limit on its work, and did not accept the request. */
+  /** The node did not accept the request, usually because it has reached a limit on its work. */
   | "overloaded"
   /** The node holds as many hints as it may: another stand-in must take the write. */
   | "hints-full"
@@ -35,11 +35,14 @@ export type ErrorCode =
   | "storage-failed"
   /** The key's record is damaged, so its value is unknown until a repair or a new write. */
   | "record-damaged"
-  /** The node cannot serve the request yet, because its disk may lack data or be outdated. */
+  /** The node cannot serve the request yet, as when its disk may lack data or be outdated. */
   | "recovering"
   /** The key's range is lost or in doubt, so the key may have values on a missing disk. */
   | "range-lost"
-  /** The request was made for another ring or membership than the one that the node knows. */
+  /**
+   * The request assumes another ring or membership than the node knows, or asks for a step of a
+   * transfer that the node cannot take at present.
+   */
   | "ring-moved"
   /** The requested change of the membership is not possible. The error's message says why. */
   | "act-refused"
@@ -82,8 +85,8 @@ const ERRORS_OF_ONE_NODE = ["overloaded", "not-ready", "wrong-owner", "removed",
 
 /**
  * True if a client should ask another node after an error with this code. `quorum-not-met`
- * qualifies only if the request may be repeated. The first node may be on the smaller side of a
- * partition, or may have forwarded the request to a node that died.
+ * qualifies only if the request may be repeated. Another node can then succeed if the first was on
+ * the smaller side of a partition, or forwarded the request to a node that died.
  */
 export function mayServeElsewhere(mayRepeat: boolean, code: string): boolean {
   return ERRORS_OF_ONE_NODE.includes(code) || (mayRepeat && code === "quorum-not-met");

@@ -93,7 +93,7 @@ export type Effect =
     readonly id: number;
     readonly to: NodeId;
     readonly request: PeerRequest;
-    /** The replica ignores replies after this time, so the host may then drop the call silently. */
+    /** How long the host must wait for a reply. The host may then drop the call silently. */
     readonly timeoutMs: number;
   }
   /** Answers the request of a client, peer or operator that came with this `id`. */

@@ -50,7 +50,7 @@ export const GUARDS = [
   "fenced",
   /** Keeps a receiver's last copy from missing a write that the sender is still storing. */
   "fence-during-write",
-  /** Keeps a quorum from counting both an owner and its successor, who leave only one copy. */
+  /** Keeps a quorum from counting both an owner and its successor, as only one keeps its copy. */
   "slot-counted",
   /** Keeps a read from counting a former owner, which may lack writes or have dropped its copy. */
   "read-at-non-owner",
@@ -139,13 +139,13 @@ export const GUARDS = [
   "reap-other-plan",
   /** Keeps a tombstone from being reaped while a message with the value would still be accepted. */
   "reap-too-early",
-  /** Keeps a tombstone from being reaped if the value has reached a member since the ask step. */
+  /** Keeps a tombstone from being reaped if the value has reached a member during the reaping. */
   "reap-key-changed",
   /** Keeps a tombstone from being reaped while a member may be storing the value. */
   "reap-key-busy",
-  /** Keeps a tombstone from being reaped if a member has lost its watch, as in a restart. */
+  /** Keeps a tombstone from being reaped if a member has stopped watching the key for changes. */
   "reap-round-forgotten",
-  /** Keeps the drop step of reaping from touching a record that has changed since the ask step. */
+  /** Keeps reaping from dropping a record that has changed since the members were asked. */
   "drop-of-changed",
   /** Keeps owners that drop a tombstone at different times from copying it back to each other. */
   "tombstone-dropped",
@@ -155,7 +155,7 @@ export const GUARDS = [
   "era-unsaved",
   /** Keeps a late write, hint or repair from bringing back a value whose tombstone was reaped. */
   "copy-outdated",
-  /** Keeps a read, repair or transfer from spreading a value that it fetched two eras ago. */
+  /** Keeps a read, repair or transfer from spreading a value fetched two or more eras ago. */
   "answer-outdated",
   /** Keeps a backup from before a reaping from bringing deleted values back. */
   "disk-outdated",
@@ -169,7 +169,7 @@ export const GUARDS = [
   "snapshots-awaited",
   /** Keeps snapshots with another restore between them from being merged as one backup. */
   "snapshot-unfit",
-  /** Keeps a node from serving before all snapshots have the new era, which would outdate them. */
+  /** Keeps a restored node from serving, and so outdating the snapshots that lack the new era. */
   "restore-unsaved",
   /** Keeps a node from learning members or registers of the run that a restore has abandoned. */
   "other-timeline",

@@ -1,8 +1,8 @@
 /**
  * The core's internal sizes, limits and periods. Users cannot set them: a node process always has
  * these values. A simulated run has only a few dozen keys, and would never reach a second page or a
- * full table, so the fuzzer lowers the values, as FoundationDB does with its knobs. No value of a
- * knob may put data at risk.
+ * full table, so the fuzzer draws other, mostly lower values, as FoundationDB does with its knobs.
+ * No value of a knob may put data at risk.
  */
 export const KNOBS = {
   /** The most records in a page of the scans for Merkle trees, tombstones and orphaned copies. */
@@ -11,13 +11,13 @@ export const KNOBS = {
   pageKeys: 512,
   pageHints: 64,
   /**
-   * Once open conversations hold this many bytes of values, each transfer, exchange or run of hints
-   * keeps only one record in flight.
+   * Once open requests and repairs hold this many bytes of values, each transfer, anti-entropy
+   * exchange or handoff to one target keeps only one record in flight.
    */
   backgroundBytesMax: 32 * 1_048_576,
   /**
-   * The deadlines of ended conversations are swept out when the number of all deadlines has doubled
-   * since the last sweep, and exceeds this minimum.
+   * The deadlines of finished requests and other work are swept out when the number of all
+   * deadlines has doubled since the last sweep, and exceeds this minimum.
    */
   deadlinesSweepMin: 1_024,
   /** The most forwarded writes that a node remembers in order to recognise duplicates. */
@@ -41,7 +41,7 @@ export const KNOBS = {
   treeNodesPerCall: 64,
   /**
    * The number of neighbouring ranges that anti-entropy first compares by one combined root, if two
-   * nodes share more than twice this many. For 65,536 equal ranges, only 256 hashes are sent.
+   * nodes share more than twice this many. If 65,536 ranges agree, only 256 hashes are sent.
    */
   groupRanges: 256,
   /** The most pages of the disk that reaping reads in one search for tombstones. */

@@ -81,7 +81,10 @@ export type Observation =
   | { readonly type: "boot-checked"; readonly heard: readonly NodeId[] }
   /** The node has heard of a change of a member's status. */
   | { readonly type: "member"; readonly member: NodeId; readonly memberStatus: MemberStatus }
-  /** This node has finished the transfer of a range, and has become one of the range's owners. */
+  /**
+   * This node has finished the transfer of a range, and has become one of the range's owners. A
+   * node that is itself the range's register writer emits only `range-moved`.
+   */
   | {
     readonly type: "range-taken";
     readonly range: number;

@@ -78,7 +78,7 @@ export type Question =
      * The caller's era when it began the work that read `siblings`; absent for era 0.
      *
      * Invariant: `era` is never later than the era in which the record was read, however late the
-     * record is sent. Reaping relies on this to let old copies expire (`repair/reaping.ts`).
+     * record is sent. Old copies expire by this era: see "Reaping tombstones" in docs/design.md.
      *
      * - If the callee is at most one era ahead of `era`, the record is recent enough to be stored.
      * - If the callee is two or more eras ahead, it refuses with `too-late`, because the record may
@@ -118,8 +118,8 @@ export type Question =
     readonly status: LifeStatus;
     readonly membership: PartDigests;
     /**
-     * The caller's durable era; absent for era 0. If the caller is two or more eras ahead, the
-     * callee suspects its own disk of being an outdated backup (`recovery/disk_age.ts`).
+     * The caller's durable era; absent for era 0. A callee whose disk is from an earlier start, and
+     * is two or more eras behind, suspects an outdated backup (`recovery/disk_age.ts`).
      */
     readonly era?: number;
     readonly doubts?: DoubtRecord;
@@ -277,8 +277,8 @@ export type Question =
      * Invariant: during one boot, a callee carries out at most one write for each id
      * (`KnownForwards`, which is kept only in memory). The ids of reads are not checked.
      *
-     * - A write with a new id is admitted, and its id is remembered for twice its timeout.
-     * - A duplicate of a write that the callee remembers gets the same reply as the original.
+     * - A new id is remembered for twice the write's timeout. A full table refuses the write.
+     * - A duplicate of a write that the callee remembers gets the original's outcome.
      * - A write whose id the callee may have let expire is refused with `too-late`.
      */
     readonly requestId: string;
