@@ -56,7 +56,7 @@ export interface Counters {
 /** The failure detector's view of one peer. */
 export interface PeerHealth {
   readonly up: boolean;
-  /** The suspicion level. Null if the peer is not watched, as is usual while gossip is off. */
+  /** The suspicion level. Null if gossip is off, or if the peer is not watched yet. */
   readonly phi: number | null;
   /** Why the peer is believed down. Null if the peer is believed up, or is not watched yet. */
   readonly cause: DownCause | null;
