@@ -1,4 +1,4 @@
-/** Lists the kinds of a replica's deadlines. `Replica.onTimer` passes each kind to its part. */
+/** Lists the kinds of a node's deadlines. `Replica.onTimer` passes each kind to its handler. */
 import type { Micros } from "./types/ids.ts";
 
 export type Due =
@@ -16,9 +16,9 @@ export type Due =
   }
   /** The replies to a read are late, so the read should ask the replicas that it held back. */
   | { readonly kind: "read-late"; readonly conversation: number }
-  /** The timeout of a single call. If the call is still open, its conversation times out. */
+  /** The timeout of a single call. If the call is still open, the work that made it times out. */
   | { readonly kind: "call-silent"; readonly conversation: number; readonly call: number }
-  /** At `patience`, a conversation checks for silent nodes. At `timeout`, its time is over. */
+  /** At `patience`, work that awaits replies checks for silent nodes. At `timeout`, it expires. */
   | {
     readonly kind: "patience" | "timeout";
     readonly conversation: number;

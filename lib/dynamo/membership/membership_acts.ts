@@ -45,7 +45,7 @@ export class MembershipActs {
     this.ownEntry = node.membership.entry(node.self);
   }
 
-  // Orders ----------------------------------------------------------------------------------------
+  // An operator's requests ------------------------------------------------------------------------
 
   onOrder(request: number, order: MembershipOrder): void {
     try {
@@ -167,7 +167,7 @@ export class MembershipActs {
     return !this.node.membership.isInitial && !this.orphanedReplicas.isClean;
   }
 
-  // Ticks -----------------------------------------------------------------------------------------
+  // The timer for moves and cleanup ---------------------------------------------------------------
 
   start(): void {
     this.stayUntilDone();
@@ -208,8 +208,8 @@ export class MembershipActs {
     const { membership, recovery, registry, ring, self, boot, peers } = this.node;
     const earlier = this.ownEntry;
     const entry = this.ownEntry = membership.entry(self);
-    // During a restore this node keeps the status `left`. The members do not poll a node that has
-    // left, so they would not hear that it is leaving again.
+    // While the cluster is restored from snapshots, this node keeps the status `left`. The members
+    // do not poll a node that has left, so they would not hear that it is leaving again.
     if (entry?.memberStatus !== "left" || recovery.restoring !== null) return;
     const wasOwn = earlier?.memberStatus !== "left" && earlier?.member.dataId === boot.dataId;
     const hasServed = (earlier?.memberStatus === "member" || earlier?.memberStatus === "leaving") &&
@@ -276,7 +276,7 @@ export class MembershipActs {
 
   /**
    * True if this node was removed, or if it has nothing to wait for: no token to reassign, no range
-   * to move or join, no fence to lift, no orphaned copy to drop and no leave to finish.
+   * to move or join, no range closed to requests, no orphaned copy to drop and no leave to finish.
    */
   get isAtRest(): boolean {
     const { node } = this;

@@ -48,7 +48,7 @@ export function plannedTokens(
 }
 
 /**
- * Returns the partitions of a cluster in which no member stays. No node would reassign the
+ * Returns the partitions' tokens when all members are leaving or gone. No node would reassign the
  * partitions of former members then, so {@link lastOne} gets them. Leaving nodes keep their own.
  */
 function withoutFormer(tokens: readonly Token[], entries: readonly MemberEntry[]): Token[] {

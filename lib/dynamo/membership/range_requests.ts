@@ -20,8 +20,8 @@ export function exactRange(
 }
 
 /**
- * Refuses a peer's request about a range with `ring-moved`. The refusal carries this node's durable
- * register at `start`, unless that is the initial register, so that the peer can catch up.
+ * Refuses a peer's request about a range with `ring-moved`. The refusal carries this node's stored
+ * list of owners at `start`, unless that is the initial list, so that the peer can catch up.
  */
 export function refuseMoved(
   node: NodeContext,

@@ -23,16 +23,16 @@ import type { RegisterWriter } from "./register_writer.ts";
  * changed, so that the receiver's last copy cannot miss a write that the sender is still storing.
  */
 interface Fencing {
-  /** The receiver's latest request for the fence; null if the range has no receiver. */
+  /** The successor's latest request that this node stop serving the range; null without one. */
   request: number | null;
   readonly mark: LocalMark;
-  /** True once the changes under way have ended, and the fence is being saved. */
+  /** True once the range's pending writes have ended, and the fence is being saved. */
   isSaving: boolean;
 }
 
 /**
- * A call that asks a register writer for a range's next epoch, without a receiver: to give the
- * range up, to lift a fence, or to find out whether this node has become an owner.
+ * A call that asks for the next version of a range's list of owners, and adds no owner. It serves
+ * to give the range up, to resume serving it, or to find out whether this node has become an owner.
  */
 export class AdvanceCall {
   readonly kind = "advance";
@@ -41,12 +41,12 @@ export class AdvanceCall {
 
 export class RangeSender {
   private fencing: Fencing[] = [];
-  /** The starts of the ranges for which a call to the register writer is in flight. */
+  /** The starts of the ranges for which a call to renew or change the owner list is in flight. */
   private readonly asked = new Set<Position>();
   /**
-   * The fences that this node has made durable and reported in this boot, by their start. Only the
-   * assertion in `requireUnfenced` depends on them. Each fence keeps its own ends, because its
-   * range may since have been joined with a neighbour.
+   * The fences (promises to stop serving a range) that this node has saved and reported in this
+   * boot, by their start. Only the assertion in `requireUnfenced` depends on them. Each fence keeps
+   * its own ends, because its range may since have been joined with a neighbour.
    */
   private readonly promised = new Map<Position, NamedRange>();
 
@@ -56,16 +56,16 @@ export class RangeSender {
   ) {}
 
   /**
-   * Gives up a range that has no receiver, if this node is its sender. The node fences the range,
-   * and then asks the register writer for a register without this node.
+   * Gives up a range that this node should leave and that no node takes over. The node stops
+   * serving the range (fences it), and then asks for a list of owners without this node.
    */
   onStepWithoutReceiver({ range, sender }: OwnerStep): void {
     const { membership, records, ring, self } = this.node;
     if (sender !== self) return;
     const { start, end } = ring.range(range);
     if (!membership.isFenced(range)) this.fence(range, null);
-    // A fence that recovery has set (`recovery/lost_fences.ts`) has not waited for the changes
-    // under way. So the node waits for those changes here, before it gives the range up.
+    // If recovery has closed the range to requests (`recovery/lost_fences.ts`), it has not waited
+    // for pending writes. So the node waits for those writes here, before it gives the range up.
     else if (!this.isFencing(range) && !records.isBusyWithin(start, end)) {
       this.askRegisterWriter(range, sender);
     }
@@ -98,15 +98,15 @@ export class RangeSender {
     const { node } = this;
     const { start, end } = node.ring.range(range);
     const mark: LocalMark = { start, end, epoch: node.ring.epochOf(range), mark: "fenced" };
-    // The fence takes effect at once, but is saved only after the changes under way have ended.
+    // New requests are refused at once, but the fence is saved only after pending writes end.
     node.membership.fence(mark);
     const underWay = this.fencing.find(({ mark: { start, end, epoch } }) =>
       start === mark.start && end === mark.end && epoch === mark.epoch
     );
     if (underWay === undefined) this.fencing.push({ request, mark, isSaving: false });
     else {
-      // A repeated request takes the place of the earlier request, but must not restart the fence.
-      // Otherwise a slow disk might never finish the fence before the receiver's timeout.
+      // A repeated request to stop serving the range replaces the earlier one, but must not restart
+      // the work. Otherwise a slow disk might never save the fence before the request times out.
       if (underWay.request !== null) {
         refuseMoved(node, underWay.request, start, end, "the fence was asked for again");
       }
@@ -116,9 +116,9 @@ export class RangeSender {
   }
 
   /**
-   * Asserts that this node may acknowledge a write of the key as an owner. After this node has
-   * reported a fence, the receiver may have made its last copy, and would inherit this node's slot
-   * without the write.
+   * Asserts that this node may acknowledge a write of the key as an owner. Once this node has
+   * promised to stop serving the range, its successor may have made its last copy, and would take
+   * this node's place without the write.
    */
   requireUnfenced(key: string): void {
     const { ring } = this.node;
@@ -129,13 +129,12 @@ export class RangeSender {
     assert(!isPromised, "a fenced range is not acknowledged under its epoch", key, epoch);
   }
 
-  /** True if the range has a pending {@link Fencing}, or a call to its register writer is open. */
   private isFencing(range: number): boolean {
     const { start } = this.node.ring.range(range);
     return this.fencing.some(({ mark }) => mark.start === start) || this.asked.has(start);
   }
 
-  /** Saves each pending fence whose range has no record that is being changed. */
+  /** Saves each pending promise to stop serving a range, if no record in it is being changed. */
   settleFences(): void {
     const { node } = this;
     for (const fencing of this.fencing) {
@@ -149,13 +148,16 @@ export class RangeSender {
     }
   }
 
-  /** Reports a durable fence to the receiver, or to the register writer if there is no receiver. */
+  /**
+   * Reports that this node's fence, its promise to stop serving a range, is durable. The node that
+   * takes the range over is told or, if there is none, the node that writes the list of owners.
+   */
   onFenced(mark: LocalMark): void {
     const { request } = this.fencing.find((each) => each.mark === mark) as Fencing;
     this.fencing = this.fencing.filter((each) => each.mark !== mark);
     const { ring } = this.node;
-    // Delete the fences of past epochs from `promised`. Their ranges may have other starts by now,
-    // so a later fence would not always replace them.
+    // Forget the promises to stop serving that were made under older lists of owners. Their ranges
+    // may have other starts by now, so a later promise would not always replace them.
     for (const { start, epoch } of this.promised.values()) {
       if (ring.epochOf(ring.rangeAt(start)) !== epoch) this.promised.delete(start);
     }
@@ -169,8 +171,9 @@ export class RangeSender {
   }
 
   /**
-   * Asks for a new epoch of each fenced range that this node is not about to give up, which lifts
-   * the fence. Such a fence is left when a plan changes, or when recovery has fenced all ranges.
+   * Asks for a new epoch of the list of owners wherever this node has fenced (stopped serving) a
+   * range that it is not about to give up. The new epoch lifts the fence. Such a fence is left when
+   * a plan changes, or when recovery has fenced all ranges.
    */
   private liftIdleFences(): void {
     const { node } = this;
@@ -185,10 +188,10 @@ export class RangeSender {
 
   /**
    * Finds out whether this leaving node owns ranges without knowing it. The node may have copied a
-   * range and missed the register writer's answer. So it asks for the range's next epoch: either it
-   * learns that it is an owner, or its request to take the range over can no longer succeed. The
-   * node waits until it is the receiver of no range, because each new epoch would make its own
-   * transfer fail.
+   * range and missed the answer that made it an owner. So it asks for the next epoch of the list of
+   * owners: either it learns that it is an owner, or its request to take the range over can no
+   * longer succeed. The node waits until it is the receiver of no range, because each new epoch
+   * would make its own transfer fail.
    */
   private settleTakeovers(): void {
     const { membership, ring, self } = this.node;

@@ -47,10 +47,10 @@ export class LocalRecords {
   /** The work that waits for each open load or store, by the id of that disk access. */
   private readonly workOf = new IdTable<Work>();
   /**
-   * How the last store of a record failed; null if it succeeded. While this field is set, a write
-   * is sent to the replicas only after it is stored. The reason is that each failed store of a sent
-   * write retires all actors of this node, which lengthens clocks. The exceptions are buffered
-   * writes, and all writes of a store if one of them has no other coordinator.
+   * How the last disk write of a record failed; null if it succeeded. While this field is set, a
+   * write is sent to the replicas only after it is stored. That is because each failure to store a
+   * sent write makes this node take new names (actors) in vector clocks, which lengthens them. The
+   * exceptions are buffered writes, and a whole batch if one write in it has no other coordinator.
    */
   storeFailure: StoreFailure | null = null;
 
@@ -67,12 +67,10 @@ export class LocalRecords {
     return this.reads.size + this.worksBusy;
   }
 
-  /** True if a change of the key is in progress. */
   isBusyWith(key: string): boolean {
     return (this.works.get(key)?.phase ?? "idle") !== "idle";
   }
 
-  /** True if a change of any key in the range is in progress. */
   isBusyWithin(start: Position, end: Position): boolean {
     for (const { key, phase } of this.works.values()) {
       if (phase !== "idle" && isWithin(positionOf(key), start, end)) return true;
@@ -157,7 +155,7 @@ export class LocalRecords {
     this.worksBusy--;
   }
 
-  /** Handles a finished load. `full` is set if there is no record and the disk would refuse one. */
+  /** Handles a finished disk read. `full` is set if there is no record and no room for one. */
   onLoaded(id: number, record: StoredRecord | null, out: Outbox, full?: true): StorageCompletion[] {
     this.owner.disk.onEnd(id, out.now);
     const waiting = this.reads.take(id);
@@ -230,8 +228,8 @@ export class LocalRecords {
   }
 
   /**
-   * Applies the key's waiting changes, and begins a store if they have changed the record.
-   * Otherwise completes the changes at once, and ends the work on the key.
+   * Applies the key's waiting changes, and begins a disk write if they have changed the record.
+   * Otherwise completes the changes at once, and marks the key as idle.
    */
   private advance(work: Work, out: Outbox, completions: StorageCompletion[]): StorageCompletion[] {
     while (work.waiting.length > 0) {
@@ -253,8 +251,9 @@ export class LocalRecords {
   private save(work: Work, before: StoredRecord, out: Outbox): void {
     const { key, position, record } = work;
     const hints = hintChange(before, record, deliveredBy(work.applied));
-    // The disk's index drops every delivered target, but the counts drop only hints that the record
-    // had. A hint can be delivered twice, and counting both would leave another hint undelivered.
+    // The disk's index of hints drops every node that a hint was delivered to, but the hint counts
+    // drop only hints that the record had. A hint can be delivered twice, and counting both would
+    // leave another hint undelivered.
     work.hints = hintChange(before, record, []);
     if (work.hints !== null) this.owner.hints.expect(work.hints);
     const isOver = record.hintFor === undefined && record.siblings.length === 0 && !record.isLost;
@@ -329,7 +328,7 @@ export class LocalRecords {
     const change = work.waiting.find((each) => each.kind === "recover");
     if (unreadable && change !== undefined) {
       work.waiting = work.waiting.filter((each) => each !== change);
-      // The damaged record's actor is unknown, so the replacement is stored without an actor.
+      // This node's actor, its name in the damaged record's clocks, is unknown, so none is stored.
       work.record = { key: work.key, siblings: change.siblings };
       if (!this.owner.ownership.isForeign(work.key)) work.record = markedIfEmpty(work.record);
       work.applied = [{ change, context: null, refusal: null }];
@@ -352,8 +351,7 @@ export class LocalRecords {
   ): StorageCompletion[] {
     const { key, waiting, sent } = work;
     if (work.hints !== null) this.owner.hints.settleChange(work.hints, false);
-    // The failed store may have reached the disk, so the waiting changes must load the record
-    // again.
+    // The failed write may have reached the disk, so waiting changes must load the record again.
     this.end(work);
     if (sent.length > 0) this.owner.actors.onSentLost();
     this.storeFailure = isFull ? "full" : "other";

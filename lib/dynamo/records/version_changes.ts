@@ -26,7 +26,6 @@ import type { Applied, Work } from "./record_work.ts";
 import { type SiblingBounds, siblingRefusal } from "./sibling_limits.ts";
 import { actorAfter, markedIfEmpty, withSiblings } from "./stored_state.ts";
 
-/** The limits on siblings and hints, beyond which a change is refused. */
 export interface RecordBounds extends SiblingBounds {
   readonly hintsMax: number;
 }
@@ -43,7 +42,7 @@ export interface RecordOwner {
   };
   readonly hints: HintBook;
   readonly disk: DiskLatency;
-  /** The watch on keys being reaped. It is told of each store, and knows dropped tombstones. */
+  /** Watches keys being reaped. It is told of each disk write, and knows dropped tombstones. */
   readonly tombstones: TombstoneWatch;
 }
 
@@ -96,7 +95,7 @@ export class VersionChanges {
     return { change, context: result.context, refusal: null };
   }
 
-  /** Returns the actor for a write's dot: the key's earlier actor if that is safe, or a new one. */
+  /** Returns this node's name in the write's clock: the key's earlier one if safe, or a new one. */
   private actorFor(
     { key, actor }: StoredRecord,
     context: CausalContext | null,

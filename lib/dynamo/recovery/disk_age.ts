@@ -28,13 +28,13 @@ const ERAS_BEHIND_MIN = 2;
 
 /** What a node has found out so far while it checks whether its disk is outdated. */
 interface Inquiry {
-  /** A separate membership that collects the peers' views, so that the disk keeps its own era. */
+  /** Collects the peers' membership views separately, so that the disk's age stays evident. */
   readonly view: Membership;
-  /** Each peer's last answer to a boot check. */
+  /** Each peer's last answer to this node's question about its disk (a boot check). */
   readonly answers: Map<NodeId, BootAnswer>;
   /**
-   * The lives of this node that peers have reported, by boot number. `answers` is not enough: a
-   * peer that has restarted on an older disk may have forgotten a life that it reported earlier.
+   * What peers remember of each boot of this node, by boot number. `answers` is not enough: a peer
+   * that has restarted on an older disk may have forgotten a boot that it reported earlier.
    */
   readonly lives: Map<number, Life>;
   /** True if the disk holds any record, even a damaged one; null until a scan has found out. */
@@ -50,14 +50,18 @@ export class DiskAge {
     private readonly driver: { on(event: TrustEvent): void; judge(remembered: Life): void },
   ) {}
 
-  /** True if `era` is at least two ahead of this disk's era, which downtime cannot explain. */
+  /**
+   * True if `era`, the counter for reaping tombstones, is at least two ahead of this disk's era.
+   * Downtime cannot explain such a gap.
+   */
   isBehind(era = 0): boolean {
     return era >= this.node.membership.era + ERAS_BEHIND_MIN;
   }
 
   /**
-   * Makes a used disk a suspect if a peer's `era` is at least two ahead, unless this node was
-   * removed. Returns false while the node serves nothing because it has a `Recovery.suspicion`.
+   * Suspects a used disk of being outdated if a peer's `era`, the counter for reaping tombstones,
+   * is at least two ahead, unless this node was removed. Returns false while the node serves
+   * nothing because it has a `Recovery.suspicion`.
    */
   accepts(era: number | undefined, status = this.statusAfter([])): boolean {
     const { membership, recovery, self } = this.node;
@@ -70,12 +74,13 @@ export class DiskAge {
   }
 
   /**
-   * Returns the part of a membership update that this node may merge. An update without an era is
-   * returned whole. Of any other update, a suspect gets only the other members' entries.
+   * Returns the part of a membership update that this node may merge. An update without an era (the
+   * counter for reaping tombstones) is returned whole. Of any other update, a node whose disk is
+   * under suspicion gets only the other members' entries.
    *
-   * A former member gets no era but the timeline's first. The same holds for a disk that may be
-   * outdated, until a peer has answered a boot check. Otherwise delayed messages could hide the age
-   * of a backup:
+   * A former member gets no era but that of the cluster's founding or last restore. The same holds
+   * for a disk that may be outdated, until a peer has answered a boot check. Otherwise delayed
+   * messages could hide the age of a backup:
    *
    * 1. n1 starts on a backup from era 7, while the cluster is in era 10.
    * 2. Old messages of eras 8 and 9 arrive. Each is only one era ahead, so n1 adopts both.
@@ -102,7 +107,7 @@ export class DiskAge {
     return entry?.removedData?.includes(dataId) === true ? "removed" : entry?.memberStatus;
   }
 
-  // The inquiry of a suspect ----------------------------------------------------------------------
+  // Asking the peers whether the disk is outdated -------------------------------------------------
 
   inquire(): void {
     const { initialConfig, self, membership, recovery } = this.node;
@@ -113,9 +118,9 @@ export class DiskAge {
   }
 
   /**
-   * Merges `news` into the inquiry's view, and returns the only part that a suspect itself may
-   * learn: the other members' entries, because its host needs their addresses. Returns no entries
-   * if no inquiry is under way.
+   * Merges `news` into the separate membership that a node keeps while its disk may be outdated.
+   * Returns the only part that the node itself may learn: the other members' entries, because its
+   * host needs their addresses. Returns no entries if no such check of the disk is under way.
    */
   private addressesIn(news: MembershipState): MembershipState {
     this.inquiry?.view.merge(news);
@@ -135,7 +140,8 @@ export class DiskAge {
 
   /**
    * Begins the scan that shows whether the disk has any record, if that scan is still needed. Also
-   * tries again to decide the inquiry, because a peer that has not answered may have been removed.
+   * tries again to decide whether the disk is outdated, because a peer that has not answered may
+   * have been removed.
    */
   advance(): void {
     const { inquiry } = this;
@@ -158,11 +164,11 @@ export class DiskAge {
     if (this.inquiry === null) return;
     const { isMember: wasMember, recovery, registry, out, boot: { self, dataId } } = this.node;
     const { view, answers, lives, hasRecords } = this.inquiry;
-    // The disk is shown to be behind only by an answer to a boot check, because only such an answer
-    // brings the whole view of the peer that is ahead.
+    // Only a peer's answer to this node's own question (a boot check) proves the disk too old,
+    // because only such an answer brings that peer's whole view of the membership.
     const isShown = [...answers.values()].some((answer) => this.isBehind(eraOf(answer)));
-    // If all peers have answered and none is two eras ahead, the disks that were ahead are gone.
-    // The suspicion is then dropped, since a restart would find no evidence for it either.
+    // If all peers have answered and none is two eras of tombstone reaping ahead, the disks that
+    // were ahead are gone. This disk is then cleared, as a restart would find no evidence either.
     const isRefuted = !isShown && !recovery.isApart &&
       view.peers.every((peer) => answers.has(peer));
     if (!(isShown || isRefuted) || hasRecords === null) return;
@@ -171,11 +177,12 @@ export class DiskAge {
       this.inquiry = null;
       this.driver.on({ kind: "cleared", isEmpty: !hasRecords });
       registry.learn(isRefuted ? { ...view.state(), era: 0 } : view.state());
-      // A cleared disk may still be a backup, such as an empty one. The lives that peers have
-      // reported are judged at once, or the disk would seem to be the latest until the peers answer
-      // again.
+      // A disk that is not outdated may still be a backup, such as an empty one. So it is compared
+      // at once with what peers have reported of this node's earlier boots. Otherwise the disk
+      // would seem to be the latest until the peers answer again.
       for (const life of lives.values()) this.driver.judge(life);
-      // A member's disk that is two eras behind is a backup, whatever lives its peers remember.
+      // A member's disk that is two eras of tombstone reaping behind is a backup, whatever its
+      // peers remember of the disk.
       if (isShown && wasMember && !isRemoved && this.node.isMember) {
         this.driver.on({ kind: "other-disk", cause: ROLLED_BACK, life: null });
       }

@@ -13,16 +13,16 @@ import { isFilling, isTrusted, servingOf } from "./trust.ts";
 
 interface DiskKnowledge {
   readonly incarnation: number;
-  /** The disk's condition; undefined until the node first sets one, normally as a member. */
+  /** Whether the disk is settled or is recovering data; undefined until the node first sets it. */
   readonly condition: DiskCondition | undefined;
 }
 
 export class DiskStateKeeper {
-  /** The disk state that should become durable. Its incarnation is never below that of `saved`. */
+  /** The disk state to be saved. Its incarnation, which orders boots, is never below `saved`'s. */
   wanted: DiskKnowledge;
   saved: DiskKnowledge;
   private saving: DiskKnowledge | null = null;
-  /** The number of new conditions that wait for a save of the membership document: see `save`. */
+  /** The number of changes of the disk's condition that wait for the membership to be saved. */
   private documentsAwaited = 0;
 
   constructor(private readonly node: NodeContext) {
@@ -43,17 +43,18 @@ export class DiskStateKeeper {
     return isSettled ? "settled" : "unconfirmed";
   }
 
-  /** True if the disk is saved as settled, and no further save of the disk state is pending. */
+  /** True if the disk is saved as settled (not refilling from peers), and no save is pending. */
   get isDurablySettled(): boolean {
     return this.saved.condition === SETTLED && this.documentsAwaited === 0 &&
       this.saving === null && isSame(this.wanted, this.saved);
   }
 
   /**
-   * Requests a save of the disk state. A new condition is written only after the membership
-   * document, which holds the disk's age, its incomplete ranges and its fences. In the other order,
-   * a crash between the two writes could leave a disk that is settled but has forgotten its fences.
-   * A founder's first disk does not save the document again if the document is already durable.
+   * Requests a save of the disk state. A new condition (settled or recovering) is written only
+   * after the membership document, which holds the disk's age, its incomplete ranges and its
+   * fences, the promises to stop serving a range. In the other order, a crash between the two
+   * writes could leave a disk that is settled but has forgotten its fences. A founder's first disk
+   * does not save the document again if the document is already durable.
    */
   save(change: Partial<DiskState>): void {
     const { wanted: earlier, node: { registry, recovery } } = this;
@@ -76,12 +77,12 @@ export class DiskStateKeeper {
     this.saveNext();
   }
 
-  /** Begins to save `wanted` if it differs from `saved`, unless another save must end first. */
   saveNext(): void {
     const { wanted } = this;
     const { incarnation, condition } = wanted;
     if (this.saving !== null || this.documentsAwaited > 0 || isSame(wanted, this.saved)) return;
-    // A disk that has never belonged to a member saves its incarnation with its first condition.
+    // A disk that never belonged to a member saves its incarnation only when it first becomes
+    // settled or recovering.
     if (condition === undefined) return;
     this.saving = wanted;
     this.node.out.saveDiskState({ incarnation, condition });

@@ -15,7 +15,6 @@ import { assert } from "../util/assert.ts";
 /** One pass over the hints that this node holds for one target. */
 export interface Run {
   readonly target: NodeId;
-  /** The id of the run's latest scan of the hint index. */
   scan: number;
   /**
    * The value of `HintBook.added` when the run's latest scan began. A scan from the start of the
@@ -31,7 +30,7 @@ export interface Run {
    * read.
    */
   after: KeyPlace | null;
-  /** The number of the run's deliveries that have begun and not ended. */
+  /** The number of hint deliveries that have begun in this pass and have not ended. */
   underWay: number;
 }
 
@@ -44,8 +43,9 @@ interface Courier {
 export class HintRuns {
   private readonly runs = new Map<NodeId, Run>();
   /**
-   * For each target, the hint whose delivery failed last. The target's next run begins after that
-   * hint. Otherwise one key that the target keeps refusing would block all keys behind it.
+   * For each hint target (an owner that missed writes), the hint whose delivery failed last. The
+   * next pass over the target's hints begins after that hint. Otherwise one key that the target
+   * keeps refusing would block all keys behind it.
    */
   private readonly refused = new Map<NodeId, KeyPlace>();
 
@@ -59,8 +59,8 @@ export class HintRuns {
     const { node } = this;
     const { isPacing } = node.hedges;
     const targets = [...node.hints.targets()];
-    // Forget the failed deliveries of targets that have no hints left. No run begins for such a
-    // target, so its entry could otherwise stay for ever.
+    // Forget the last failed delivery to each node for which no hints are left. No pass over that
+    // node's hints will begin, so its entry could otherwise stay for ever.
     for (const target of this.refused.keys()) {
       if (!targets.includes(target)) this.refused.delete(target);
     }
@@ -123,7 +123,7 @@ export class HintRuns {
     else Object.assign(run, this.scan(run.target, run.after));
   }
 
-  /** Stops a run after a failed delivery. The run ends when its open deliveries have ended. */
+  /** Stops a pass over the hints after a failed delivery. Its open deliveries still finish. */
   stopAt(run: Run, place: KeyPlace): void {
     run.queue = [];
     run.after = null;

@@ -1,4 +1,4 @@
-/** The rules for requests that meet a disk which is full, failing, missing or unconfirmed. */
+/** The rules for requests that meet a disk which is full, failing, missing or possibly a backup. */
 import type { Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import { positionOf } from "../ring/position.ts";
@@ -9,7 +9,7 @@ import type { GetCoordinator } from "./get_coordinator.ts";
 
 /**
  * True if this node must coordinate the write even if its own disk fails. Either forwarding has
- * been tried and no node took the write, or the last store failed and no other owner is up.
+ * been tried and no node took the write, or the last disk write failed and no other owner is up.
  */
 export function mustCoordinate(node: NodeContext, key: string, origin: Origin): boolean {
   if (isLastResort(origin)) return true;

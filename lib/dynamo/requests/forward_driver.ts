@@ -119,7 +119,7 @@ export class ForwardDriver {
     } else if (reply.status === "error" && mayTryElsewhere(reply.error)) {
       forward.pending--;
       forward.reasons.push(reply.error.message);
-      // A `wrong-owner` refusal may have brought a newer register, so look the owners up again.
+      // A `wrong-owner` refusal may have brought a newer list of owners, so look them up again.
       const owners = this.node.ownership.primariesOf(forward.key).filter((id) =>
         id !== this.node.self
       );
@@ -197,7 +197,6 @@ export class ForwardDriver {
     this.fail(conversation, forward);
   }
 
-  /** Coordinates a request that a peer has forwarded, unless it is refused or is a duplicate. */
   onForwarded(id: number, from: NodeId, forwarded: RequestOf<"forward">): void {
     const origin = this.admit(id, from, forwarded);
     if (origin !== null) this.coordination.start(forwarded.request, origin);
@@ -232,7 +231,6 @@ export class ForwardDriver {
     return null;
   }
 
-  /** Returns the error with which this node refuses a forwarded request, or null to accept it. */
   private whyRefused(from: NodeId, key: string): DynamoError | null {
     const { node } = this;
     return node.removal.whyRefused(from) ??

@@ -12,7 +12,7 @@ import type { ReplicaResponses } from "./replica_responses.ts";
 
 export interface InconclusiveAnswers {
   readonly nodes: readonly NodeId[];
-  /** How many of the inconclusive replies are from nodes that were asked as primaries. */
+  /** How many of the replies that do not count towards R are from nodes asked as owners. */
   readonly primaries: number;
   /** True if a reply does not count because its sender says that the key's range is lost. */
   readonly isLost: boolean;

@@ -12,7 +12,6 @@ import { withEra } from "../repair/era.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { GetCoordinator } from "./get_coordinator.ts";
 
-/** The conversation that sends one record to one stale replica. */
 export class ReadRepair {
   readonly kind = "read-repair";
   constructor(readonly id: number, readonly key: string, readonly to: NodeId) {}

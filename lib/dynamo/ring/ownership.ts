@@ -24,8 +24,8 @@ export type Interval = Pick<RangeRegister, "start" | "end">;
 
 export class Ownership {
   /**
-   * The segments, sorted by start. A range has several segments if this node has marked only a part
-   * of the range.
+   * The pieces of the ring, sorted by start. A range has several pieces if this node has copied or
+   * stopped serving only a part of the range.
    */
   private segments: Segment[];
   /**
@@ -43,20 +43,23 @@ export class Ownership {
     return this.segments;
   }
 
-  /** Makes a range start at each of `boundaries`, and elsewhere only where registers differ. */
+  /**
+   * Makes a range start at each of `boundaries`, and elsewhere only where the list of owners or its
+   * version differs.
+   */
   cutAt(boundaries: ReadonlySet<Position>): void {
     this.boundaries = boundaries;
     for (const position of boundaries) this.split(position);
   }
 
-  /** Returns one segment for each range, without this node's local marks. */
+  /** Returns one segment for each range, without this node's private flags about range moves. */
   ranges(): readonly Segment[] {
     return this.joined(this.segments.map(withoutMarks));
   }
 
   /**
-   * Drops the `filled` marks for which `isSpent` holds, and joins equal neighbouring segments. By
-   * default, a `filled` mark is spent once this node is among the segment's owners.
+   * Drops the `filled` marks, which record a finished copy of a segment, if `isSpent` holds: by
+   * default, once this node owns the segment. Then joins equal neighbouring segments.
    */
   tidy(isSpent = ({ owners }: Segment): boolean => owners.includes(this.self)): void {
     this.segments = this.joined(this.segments.map((segment) => {
@@ -66,11 +69,11 @@ export class Ownership {
     }));
   }
 
-  /** Joins neighbouring segments that are equal, unless a range must start between them. */
+  /** Joins neighbouring pieces of the ring that are equal, unless a range must start there. */
   private joined(segments: Segment[]): Segment[] {
     const { boundaries } = this;
     if (boundaries === null) return segments;
-    // The first segment is compared with the last segment, which wraps around to meet it.
+    // The ring wraps around, so the first segment is compared with the last.
     return segments.filter((segment, i) =>
       boundaries.has(segment.start) || !isSame(segment, segments.at(i - 1) as Segment)
     );
@@ -83,7 +86,7 @@ export class Ownership {
     if (segment.start !== at) this.segments.splice(index + 1, 0, { ...segment, start: at });
   }
 
-  /** Merges a register into the segments. Returns true if the register won at any point. */
+  /** Merges a range's versioned list of owners. Returns true if it won at any point of the ring. */
   merge(register: RangeRegister): boolean {
     this.split(register.start);
     this.split(register.end);
@@ -96,13 +99,14 @@ export class Ownership {
     return changed;
   }
 
-  /** Returns the segment under a register that has won, with the local marks that still apply. */
+  /** Returns the segment with its new owners and epoch, and the local flags that still apply. */
   private succeed(segment: Segment, { owners, epoch, slots }: RangeRegister): Segment {
     const next = withSlots({ start: segment.start, owners, epoch }, slots);
-    // `filled` survives any register that names this node as an owner. The node may hear of a later
-    // epoch before it hears of the epoch that completed its transfer.
+    // The mark that this node has copied the range survives any list of owners that names this
+    // node. The node may hear of a later list before the one that completed its transfer.
     const isFilled = segment.filled === true && owners.includes(this.self);
-    // A fence is a promise about an epoch, so another register of the same epoch does not lift it.
+    // A fence is a promise not to serve the range in one epoch (one version of its list of owners).
+    // So another list with the same epoch does not lift the fence.
     const isFenced = segment.fenced === true && epoch === segment.epoch;
     const kept = isFilled ? { ...next, filled: true as const } : next;
     if (!isFenced) return kept;
@@ -112,9 +116,9 @@ export class Ownership {
   }
 
   /**
-   * Fences the interval's segments that still have the given epoch. A new fence is `unsaved` until
-   * {@link mark} is called for it. A segment that is already fenced stays as it is, because its
-   * fence may have been promised to a receiver.
+   * Fences (stops serving) the parts of the interval whose list of owners still has the given
+   * epoch. A new fence is `unsaved` until {@link mark} is called for it. An existing fence stays as
+   * it is, because it may have been promised to the node that takes the range over.
    */
   fence({ start, end, epoch }: Omit<LocalMark, "mark">): void {
     this.split(start);
@@ -129,8 +133,8 @@ export class Ownership {
   }
 
   /**
-   * Sets a local mark on the interval's segments that still have the mark's epoch. Marking a
-   * segment as `fenced` also clears `unsaved`, so that the next save includes the fence.
+   * Marks the interval as copied (`filled`) or closed to requests (`fenced`), wherever its list of
+   * owners still has the mark's epoch. `fenced` also clears `unsaved`, so the next save has it.
    */
   mark({ start, end, epoch, mark }: LocalMark): void {
     this.split(start);
@@ -146,7 +150,7 @@ export class Ownership {
     );
   }
 
-  /** Returns the marks to be saved: all `filled` marks, and the fences that are not `unsaved`. */
+  /** Returns the flags to save: each range copied, and each closed to requests unless `unsaved`. */
   marks(): LocalMark[] {
     return this.segments.flatMap(({ start, epoch, fenced, unsaved, filled }, i) => {
       const place = { start, end: this.endOf(i), epoch };
@@ -187,12 +191,13 @@ export class Ownership {
 }
 
 /**
- * Caches each segment's register, so that an unchanged register stays the same object.
- * `util/fingerprint.ts` caches digests by object, and then need not digest the register again.
+ * Caches the register (the ends, owners and epoch) of each segment of the ring, so that an
+ * unchanged register stays the same object. `util/fingerprint.ts` caches digests by object, and
+ * then need not digest the register again.
  */
 const registers = new WeakMap<Segment, RangeRegister>();
 
-/** Returns the registers of the ranges whose epoch is above 1. Every node knows epoch 1. */
+/** Returns each range's list of owners if its version is above 1. Every node knows version 1. */
 export function registersOf(ranges: readonly Segment[]): RangeRegister[] {
   return ranges.flatMap((range, i) => {
     const { start, owners, epoch, slots } = range;
@@ -222,8 +227,8 @@ function isSame(one: Segment, other: Segment): boolean {
  * Asserts the invariants of a change from the segments `before` to the segments `after`:
  *
  * - The new segments are sorted by start, with no start twice.
- * - At no point of the ring does the epoch go down.
- * - A fenced point stays fenced unless its epoch has gone up.
+ * - At no point of the ring does the epoch, the version of the list of owners, go down.
+ * - A point that this node has fenced (stopped serving) stays fenced unless its epoch has gone up.
  */
 export function requireSuccession(before: readonly Segment[], after: readonly Segment[]): void {
   // Positions below the first start belong to the last segment, which wraps around.
@@ -252,7 +257,6 @@ export function requireSuccession(before: readonly Segment[], after: readonly Se
   }
 }
 
-/** Adds `slots` to a register or segment, unless the slots are the default 0, 1, 2, … */
 export function withSlots<T extends { readonly owners: readonly NodeId[] }>(
   place: T,
   slots: readonly number[] | undefined,

@@ -20,11 +20,12 @@ import { ownersAmong } from "./zones.ts";
  */
 const CANDIDATES = 16;
 /**
- * Sets the price of copying a replica. Moving a replica lowers the sum of the squared replica
- * counts by about that price if the two nodes' counts differ by this share of the mean.
+ * Sets the price of copying a replica, which is weighed against a more even ring. Moving a replica
+ * lowers the sum of the squared replica counts by about that price if the two nodes' counts differ
+ * by this share of the mean.
  */
 const GAP_MIN = 0.07;
-/** Weights the extra cost of a node above the mean, since the busiest node limits the cluster. */
+/** Weights the penalty for an above-average load, since the busiest node limits the cluster. */
 const EXCESS_FACTOR = 50;
 /** The number of passes over a leaving node's partitions. Later passes improve earlier choices. */
 const PASSES = 3;
@@ -74,11 +75,11 @@ export function givePartitions(
 interface Change {
   readonly index: number;
   readonly owner: NodeId;
-  /** The new owners of the ranges `index`, `index - 1`, …, up to the first unchanged range. */
+  /** The new owners of the token's range and of those before it, up to the first unchanged one. */
   readonly lists: readonly (readonly NodeId[])[];
   /** The number of replicas that each node gains; negative for a loss. */
   readonly gains: ReadonlyMap<NodeId, number>;
-  /** The amount by which the layout's cost would rise; negative for an improvement. */
+  /** The rise in the ring's cost, its imbalance plus copying; negative for an improvement. */
   readonly cost: number;
 }
 
@@ -214,7 +215,7 @@ class Layout {
     });
   }
 
-  /** Returns a node's part of the cost after the given gains; 0 for a node that does not stay. */
+  /** Returns a node's part of the imbalance cost after these gains; 0 if the node does not stay. */
   private costOf(id: NodeId, replicaGain: number, tokenGain: number): number {
     const weight = this.weights.get(id);
     if (weight === undefined) return 0;

@@ -41,14 +41,14 @@ export interface RingState {
   /** The members that should hold tokens, sorted by id. Members that are leaving are left out. */
   readonly members: readonly RingMember[];
   /**
-   * The zone rule is fixed when the cluster is founded. The rule is absent if N is at most 3, or if
-   * release 0.2 or older founded the cluster.
+   * How owners are spread over zones, which is fixed when the cluster is founded. The rule is
+   * absent if N is at most 3, or if release 0.2 or older founded the cluster.
    */
   readonly zoneRule?: ZoneRule;
   /**
-   * The present owners of each range, sorted by start and without local marks. Until the membership
-   * first changes, the list is absent and the tokens determine the owners. After a change, each
-   * range catches up with the tokens by replacing one owner at a time.
+   * The present owners of each range, sorted by start, without `fenced`, `unsaved` or `filled`.
+   * Until the membership first changes, the list is absent and the tokens determine the owners.
+   * After a change, each range catches up with the tokens by replacing one owner at a time.
    */
   readonly segments?: readonly Segment[];
 }
@@ -64,7 +64,7 @@ export interface Segment {
   readonly start: Position;
   /** The segment's owners, in the order of the preference list. */
   readonly owners: readonly NodeId[];
-  /** The slot of each owner, as in {@link RangeRegister.slots}. */
+  /** Which of the range's N places each owner fills, as in {@link RangeRegister.slots}. */
   readonly slots?: readonly number[];
   /** The version of the list of owners, as in {@link RangeRegister.epoch}. */
   readonly epoch: number;
@@ -129,8 +129,8 @@ export interface RangeRegister {
   readonly end: Position;
   readonly owners: readonly NodeId[];
   /**
-   * The slot of each node in `owners`; absent if the slots are 0, 1, 2, … A receiver inherits the
-   * sender's slot, and a quorum counts each slot once: see `slots.ts`.
+   * Each owner's slot, one of the range's N places; absent if the slots are 0, 1, 2, … A new owner
+   * inherits the slot of the owner it replaces, and a quorum counts each slot once (`slots.ts`).
    */
   readonly slots?: readonly number[];
   /**
@@ -141,7 +141,7 @@ export interface RangeRegister {
   readonly epoch: number;
 }
 
-/** A segment's `fenced` or `filled` mark as this node stores it, with the epoch it applies to. */
+/** A stored note that this node has stopped serving (`fenced`) or copied (`filled`) a range. */
 export interface LocalMark {
   readonly start: Position;
   readonly end: Position;

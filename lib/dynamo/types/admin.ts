@@ -59,12 +59,11 @@ export interface ExchangeOrder {
   readonly pause?: boolean;
 }
 
-/** The outcome of one anti-entropy exchange with another owner. */
 export interface ExchangeReport {
   readonly peer: NodeId;
   readonly startedAt: Micros;
   readonly tookUs: Micros;
-  /** The number of ranges in the exchange. `rangesDiffering` counts those whose roots differed. */
+  /** The number of ranges in the exchange. `rangesDiffering` counts those with unequal trees. */
   readonly ranges: number;
   readonly rangesDiffering: number;
   readonly keysRepaired: number;
@@ -88,8 +87,8 @@ export type AdminReply =
   | { readonly status: "committed"; readonly plan: MembershipPlan }
   | (TransfersState & { readonly status: "transfers" })
   /**
-   * Answers `loss.accept` with the starts of the ranges whose loss or doubt has ended. The other
-   * nodes learn of the acceptance by themselves.
+   * Answers `loss.accept` with the starts of the ranges that no longer count as lost or possibly
+   * lost. The other nodes learn of the acceptance by themselves.
    */
   | { readonly status: "accepted"; readonly ranges: readonly Position[] }
   | {
@@ -108,7 +107,7 @@ export type TransferPhase =
   | "reading"
   | "copying"
   | "fencing"
-  /** The receiver copies what was written before the sender's fence took effect. */
+  /** The receiver copies what was written before the old owner stopped serving the range. */
   | "closing"
   | "saving"
   | "advancing";

@@ -26,9 +26,9 @@ export const KNOBS = {
   readRepairsMax: 256,
   /** The most changes that may wait for one key. Further changes are refused. */
   changesPerKeyMax: 1_024,
-  /** Limits the idle entries that `LocalRecords` keeps for keys that were changed recently. */
+  /** Limits the idle bookkeeping entries that `LocalRecords` keeps for recently changed keys. */
   worksKept: 64,
-  /** The most keys whose actor a node remembers after it has dropped the key's record. */
+  /** The most dropped records for which a node remembers its own name in their vector clocks. */
   formerActorsMax: 10_000,
   /** The most damaged records that are remembered for repair. Later reads find the others again. */
   damagedMax: 1_000,
@@ -48,28 +48,34 @@ export const KNOBS = {
   reapPagesPerLook: 64,
   /** A round of reaping begins once this many keys are found, or the search for them ends. */
   reapRoundKeys: 256,
-  /** Reaping stops searching for tombstones while this many rounds wait for their era. */
+  /** The search for tombstones stops while this many batches of them wait to be reaped. */
   reapRoundsMax: 64,
   /**
-   * A reaping node waits at least this many request timeouts before it raises the era again, so
-   * that the records of running requests do not expire.
+   * A node that reaps tombstones waits at least this many request timeouts before it raises the era
+   * counter again. Records in transit expire after two eras, and those of open requests must not.
    */
   timeoutsPerEra: 2,
-  /** The most keys that a member watches for reaping. It objects to a round that does not fit. */
+  /**
+   * The most keys that a member watches for changes while their tombstones are reaped. The member
+   * objects to a batch of keys that does not fit.
+   */
   watchedMax: 131_072,
-  /** A reaping watch expires after this many request timeouts, several times a round's length. */
+  /**
+   * A member stops watching a key for changes after this many request timeouts. That is several
+   * times as long as reaping the key's tombstone takes.
+   */
   timeoutsWatched: 64,
   /** Reaping shortens a value's clock once it has at least this many entries and extra dots. */
   pastMax: 32,
   /** The most peers that are told of a membership change directly. Gossip reaches the others. */
   toldMax: 64,
-  /** The most `range.advance` calls that a node's `RangeSender` has in flight. */
+  /** The most calls to renew or change a list of owners that `RangeSender` has in flight. */
   advancesMax: 16,
   /** The time between a node's checks of its moving ranges, while such work is left. */
   moveTickMs: 50,
-  /** The time between recovery's retries, such as of boot checks that got no answer. */
+  /** The time between recovery's retries, such as of unanswered questions about a node's disk. */
   recoveryTickMs: 250,
-  /** The time between a node's questions to its peers about lost ranges and doubts. */
+  /** The time between a node's questions to its peers about ranges that may have lost data. */
   pollEveryMs: 1_000,
   /** The least time between the periodic saves of the peers' counts of disk changes. */
   livesSavedEveryMs: 60_000,
