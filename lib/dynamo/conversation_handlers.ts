@@ -58,7 +58,7 @@ interface FailedCall {
 
 /** The result of checking a conversation for nodes that have not answered in time. */
 export interface Silence {
-  /** The nodes that have just become late. Left empty for a listing or a forwarded request. */
+  /** The nodes whose answers have just become overdue. Empty for listings and forwarding. */
   readonly nodes: readonly NodeId[];
   /** The key of the delayed get or put. Null for any other conversation. */
   readonly key: string | null;
@@ -77,8 +77,8 @@ interface ConversationHandler<C extends Coordinator = Coordinator> {
   /** Handles the timeout of the whole conversation, or of one of its calls. */
   onTimeout(parts: Parts, conversation: Conversation<C>): void;
   /**
-   * Checks for nodes that have been silent for `patienceMs`. A conversation without this handler
-   * simply waits for its timeout.
+   * Checks for nodes that have not answered within `patienceMs`. A request or background exchange
+   * without this handler simply waits for its timeout.
    */
   onPatienceOver?(parts: Parts, conversation: Conversation<C>): Silence;
   /** Receives this node's own record, which the conversation has asked the disk for. */
@@ -261,7 +261,6 @@ function background<C extends AnyCoordinator>(
   return { onReply, onFailed: end, onTimeout: end };
 }
 
-/** Returns the `Silence` of a get or put that has just found `nodes` to be late. */
 function silenceIn(
   node: NodeContext,
   { key, responses, options }: GetCoordinator | PutCoordinator,

@@ -134,7 +134,7 @@ export class Replica {
     out.close();
   }
 
-  /** True if clients may send requests. False while the roll call of peers is `blocking`. */
+  /** True if clients may send requests. False while they wait for peers to check the disk. */
   get isReady(): boolean {
     return this.node.recovery.isReady;
   }
@@ -147,17 +147,17 @@ export class Replica {
     return this.node.recovery.suspicion;
   }
 
-  /** True if a member has yet to answer the roll call: see `recovery/roll_call.ts`. */
+  /** True if a member has yet to answer the roll call, in which this node checks its disk. */
   get awaitsPeers(): boolean {
     return this.node.recovery.rollCall.isUnderWay;
   }
 
-  /** The name of the restore that this node waits for; null if there is none. */
+  /** The name of the restore from snapshots that this node waits for; null if there is none. */
   get restoring(): string | null {
     return this.node.recovery.restoring;
   }
 
-  /** The last restore that a member asked about but this node was not started with, or null. */
+  /** The last restore from snapshots that this node was asked to join but not started with. */
   get missedRestore(): string | null {
     return this.parts.recoveryDriver.restore.missed;
   }
@@ -176,9 +176,9 @@ export class Replica {
         : null);
   }
 
-  /** The start of each range of this node that it knows to be lost: see `recovery/holdings.ts`. */
+  /** The starts of this node's ranges whose data it knows to be lost (`recovery/holdings.ts`). */
   get lostRanges(): Position[] {
-    // A node that waits for a restore has not tried to copy its ranges yet, so none counts as lost.
+    // A node that awaits a restore from snapshots has not tried to copy its ranges: none is lost.
     return this.restoring === null ? this.parts.recoveryDriver.copying.lost : [];
   }
 
@@ -187,7 +187,7 @@ export class Replica {
     return this.parts.acts.movesKeys;
   }
 
-  /** The ranges that this node owns, has not fenced, and holds completely. */
+  /** The ranges that this node owns, has not fenced (stopped serving), and holds completely. */
   get completeRanges(): Interval[] {
     const { ring, membership, ownership, recovery, self } = this.node;
     if (!recovery.knowsItsRanges) return [];
@@ -207,12 +207,12 @@ export class Replica {
     return this.node.requests.underWay(now);
   }
 
-  /** The life that this node reports to its peers. */
+  /** This node's present start and disk state, as it reports them to its peers. */
   get life(): Life {
     return this.parts.recoveryDriver.disk.life;
   }
 
-  /** Returns the last life of the peer that this node has recorded, or null if there is none. */
+  /** Returns the peer's last start and disk state that this node has recorded, or null. */
   remembers(peer: NodeId): Life | null {
     return this.node.lives.of(peer);
   }
@@ -252,7 +252,7 @@ export class Replica {
     return this.parts.reaping.hasRounds;
   }
 
-  /** The names of the open conversations and periodic scans. No name is used twice in one boot. */
+  /** The names of open requests, peer exchanges and periodic scans, each unique in one boot. */
   get workUnderWay(): string[] {
     const { conversations, trees } = this.node;
     const scans = [trees.checkScan, this.parts.reaping.scan].filter((id) => id !== null);
@@ -281,7 +281,10 @@ export class Replica {
     return this.node.trees;
   }
 
-  /** False for the records that Merkle trees omit: marked tombstones, and marks of a loss. */
+  /**
+   * False for the records that Merkle trees omit: tombstones that are marked for reaping, and the
+   * empty records that stand for lost ones.
+   */
   isCompared(record: StoredRecord): boolean {
     return this.node.tombstones.visible([record]).includes(record);
   }

@@ -9,8 +9,8 @@ import { fingerprintOfAll } from "../util/fingerprint.ts";
 import type { MembershipState } from "./membership_state.ts";
 
 /**
- * The digests of a view's non-empty parts, in the order of the parts. Each part takes 18 hex
- * digits: two for its number and 16 for its digest.
+ * The digests of the non-empty parts into which the membership is divided, in the order of the
+ * parts. Each part takes 18 hex digits: two for its number and 16 for its digest.
  */
 export type PartDigests = string;
 
@@ -21,7 +21,7 @@ export interface MembershipDifference {
 }
 
 const PARTS = 256;
-/** The part of a view whose digest also covers the era, as if the era were an entry. */
+/** The number of the part of the membership whose digest also covers the reaping era. */
 const ERA_PART = 0;
 const DIGEST_LENGTH = 18;
 export const PART_DIGESTS_LENGTH_MAX = PARTS * DIGEST_LENGTH;
@@ -45,7 +45,10 @@ export function partDigestsOf(state: MembershipState): PartDigests {
   return digests;
 }
 
-/** Returns the numbers of the parts whose digests differ, or that only one of the views has. */
+/**
+ * Compares two nodes' digests of the membership. Returns the numbers of the parts whose digests
+ * differ, or that only one of the nodes has.
+ */
 export function differingParts(one: PartDigests, other: PartDigests): number[] {
   const theirs = digestsByPart(other);
   const differing: number[] = [];
@@ -61,7 +64,7 @@ function digestsByPart(digests: PartDigests): Map<number, string> {
   return new Map(pairs.map(([, part = "", digest = ""]) => [parseInt(part, 16), digest]));
 }
 
-/** Returns the entries of `state` in the given parts, except those that the peer has `sent`. */
+/** Returns the membership entries in the given parts, except those that the peer has `sent`. */
 export function entriesIn(
   state: MembershipState,
   parts: readonly number[],
@@ -92,7 +95,6 @@ export function isEmptyState(state: MembershipState): boolean {
   return Object.values(state).flat().length === 0;
 }
 
-/** Returns the number of the part of a view that holds this member's entry. */
 export function partOfId(id: string): number {
   return digest64(id).low % PARTS;
 }

@@ -36,17 +36,17 @@ export class RegisterWriter {
   }
 
   /**
-   * Advances this node's registers for the planned steps that need no transfer and no fence: either
-   * only the order of the owners changes, or a removed owner goes without a successor. A step with
-   * a live sender and no receiver is passed to `onLiveSender`, because that sender must fence
-   * first.
+   * Makes the planned changes to lists of owners that this node is responsible for and that need no
+   * transfer and no fence: either only the order of the owners changes, or a removed owner goes
+   * without a successor. If a live owner gives a range up without a successor, the step is passed
+   * to `onLiveSender`, because that owner must first fence the range (stop serving it).
    */
   makeStepsWithoutReceiver(onLiveSender: (step: OwnerStep) => void): void {
     const { node } = this;
     const turns: RangeRegister[] = [];
     const { grid, steps } = node.ring;
     for (const step of steps) {
-      // A step may join ranges, which renumbers them. The remaining steps wait for the next tick.
+      // A change of owners may join ranges, which renumbers them. Further changes wait for a tick.
       if (node.ring.grid !== grid) break;
       const { range, sender, receiver } = step;
       if (receiver !== null) continue;
@@ -57,7 +57,7 @@ export class RegisterWriter {
     this.publish(turns);
   }
 
-  /** Joins neighbouring ranges once all their owners have confirmed the present registers. */
+  /** Joins neighbouring ranges once all their owners have stored the present lists of owners. */
   joinRanges(): void {
     const { confirmations, node: { ring } } = this;
     const groups = this.joinable().filter((group) =>
@@ -71,14 +71,12 @@ export class RegisterWriter {
     this.publish(ready.flatMap((group) => joiningRegisters(ring, group, next)));
   }
 
-  /**
-   * True if this node is the register writer of ranges to be joined, even if it must still wait.
-   */
+  /** True if this node is responsible for joining some ranges, even if it must still wait. */
   get mayJoin(): boolean {
     return this.joinable().length > 0;
   }
 
-  /** Returns the groups of neighbouring ranges that this node can join as their register writer. */
+  /** Returns the groups of neighbouring ranges that this node is responsible for joining. */
   private joinable() {
     const { node } = this;
     return joinableGroups(node.ring)
@@ -86,10 +84,10 @@ export class RegisterWriter {
   }
 
   /**
-   * True if this node is the range's register writer, and may begin a new epoch now. A node with a
-   * replaced disk may not know that the register has already advanced. So it waits until it has
-   * copied the range from all other owners, which list their keys only if the request names the
-   * epoch that they know. It also waits until those owners have stored its `epochsFrom`.
+   * True if this node is the one that may change the range's list of owners, and may do so now. A
+   * node with a replaced disk may not know that the list already has a later epoch. So it waits
+   * until it has copied the range from all other owners, which list their keys only if the request
+   * names the epoch that they know. It also waits until those owners have stored its `epochsFrom`.
    */
   private mayAdvance(range: number): boolean {
     if (this.registerWriterOf(range) !== this.node.self) return false;
@@ -99,15 +97,16 @@ export class RegisterWriter {
   }
 
   /**
-   * True if all active nodes among `nodes` are known to have stored this node's `epochsFrom`
-   * (`epochs.ts`), or if this node needs no such bound. A peer shows that it has the bound by
-   * answering a boot check, and that answer also brings the peer's view. So the peer has told this
-   * node of any range that this node owns but has forgotten with its lost disk.
+   * True if all active nodes among `nodes` are known to have stored this node's `epochsFrom`, the
+   * lowest epoch that it may give a list of owners (`epochs.ts`), or if this node needs no such
+   * bound. A peer shows that it has the bound by answering a boot check, and that answer also
+   * brings the peer's view of the membership. So the peer has told this node of any range that this
+   * node owns but has forgotten with its lost disk.
    */
   isKnownTo(nodes: readonly NodeId[]): boolean {
     const { membership, recovery, self } = this.node;
-    // A node on an empty disk can hear of a register before it hears of its own membership entry.
-    // Without that entry, the node cannot know whether it had another disk.
+    // A node on an empty disk can hear of a range's owners before it hears of its own membership
+    // entry. Without that entry, the node cannot know whether it had another disk.
     if (recovery.isUnregistered || membership.entry(self) === undefined) return false;
     if (membership.entry(self)?.epochsFrom === undefined) return true;
     return nodes.every((id) =>
@@ -116,12 +115,13 @@ export class RegisterWriter {
   }
 
   /**
-   * Handles a request for a range's next epoch. If the request names the range's present ends and
-   * epoch, and `mayAdvance` holds, the register advances in two cases:
+   * Handles a request for the next epoch (version) of a range's list of owners. If the request
+   * names the range's present ends and epoch, and `mayAdvance` holds, a new epoch begins in two
+   * cases:
    *
    * - The request names no sender and no receiver, and the caller is not about to give the range
-   *   up. The new epoch keeps the same owners, and so only lifts fences.
-   * - The request names the sender and the receiver of the range's next step in this node's plan.
+   *   up. The new epoch keeps the same owners, and only lets fenced owners serve the range again.
+   * - The request names the sender and the receiver of the range's next move in this node's plan.
    *
    * `request` is null if this node is the caller, and needs no answer.
    */
@@ -159,8 +159,9 @@ export class RegisterWriter {
   }
 
   /**
-   * Asserts that a register which this node has made is well formed, and returns it. Registers from
-   * peers are not checked, so the assertions are skipped if the present register repeats an owner.
+   * Asserts that a register (a range's list of owners) made by this node is well formed, and
+   * returns it. Peers' registers are not checked, so nothing is asserted if the present one repeats
+   * an owner.
    */
   private checked(range: number, register: RangeRegister): RangeRegister {
     const { ring } = this.node;
@@ -174,7 +175,7 @@ export class RegisterWriter {
     return register;
   }
 
-  /** Adopts new registers, and sends them to the old and the new owners once they are durable. */
+  /** Adopts new lists of owners, and sends them to the old and new owners once they are saved. */
   private publish(registers: readonly RangeRegister[], request: number | null = null): void {
     if (registers.length === 0) return;
     const { node } = this;
@@ -184,9 +185,9 @@ export class RegisterWriter {
         if (id !== node.self && node.membership.isActive(id)) concerned.add(id);
       }
     }
-    // A register with fewer than N owners is sent with the members' entries. The remaining owners
-    // must know whether the former owner has left or was removed: only the disk of a removed owner
-    // counts as missing.
+    // A list of fewer than N owners is sent with the membership entries of all nodes. The remaining
+    // owners must know whether the former owner has left or was removed: only the disk of a removed
+    // owner counts as missing.
     const isShort = registers.some(({ owners }) => owners.length < node.config.n);
     const members = isShort ? node.membership.state().members : [];
     const state: MembershipState = { members, tokens: [], registers };

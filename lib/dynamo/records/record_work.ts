@@ -29,19 +29,19 @@ export interface Work {
   phase: "idle" | "loading" | "probing" | "storing";
   /** The loaded record, with all changes that have been applied since. */
   record: StoredRecord;
-  /** The record as the disk has it once the current store ends; null before the load. */
+  /** The record as it is on disk once any disk write in progress ends; null before the load. */
   stored: StoredRecord | null;
-  /** The siblings on the disk before the current store; null if the record was unreadable. */
+  /** The siblings from before the disk write in progress; null if the record was unreadable. */
   before: Siblings | null;
-  /** The changes that were last applied to `record`, except those acknowledged from memory. */
+  /** The changes last applied to `record`, except buffered ones that are already acknowledged. */
   applied: Applied[];
-  /** The actor of the record that the current store removes, to be kept in `FormerActors`. */
+  /** The actor (the name in vector clocks) of the record being removed, for `FormerActors`. */
   givenAway: Actor | undefined;
-  /** The siblings being stored, if a change in them was acknowledged from memory; else empty. */
+  /** The siblings being stored, if a buffered write in them is acknowledged already; else empty. */
   buffered: Siblings;
   /** The siblings being stored, if they were already sent or acknowledged to others; else empty. */
   sent: Siblings;
-  /** How the current store changes the record's hints. */
+  /** How the disk write in progress changes the record's hints. */
   hints: HintChange | null;
   /** The changes that have not been applied yet, in the order of their arrival. */
   waiting: Change[];
@@ -73,7 +73,7 @@ export function idleWork(key: string, position = positionOf(key)): Work {
   };
 }
 
-/** Returns the targets of the `hint-done` changes among the applied changes. */
+/** Returns the target nodes of the hints that the applied changes report as delivered. */
 export function deliveredBy(applied: readonly Applied[]): NodeId[] {
   const targets: NodeId[] = [];
   for (const { change } of applied) {
@@ -82,7 +82,7 @@ export function deliveredBy(applied: readonly Applied[]): NodeId[] {
   return targets;
 }
 
-/** Returns the outcomes of the applied changes once they are stored, or if they need no store. */
+/** Returns the applied changes' outcomes, once they are on disk or need no disk write. */
 export function settle(work: Work): StorageCompletion[] {
   const { key, record, applied } = work;
   return applied.map(({ change, context, refusal }): StorageCompletion =>
@@ -105,7 +105,6 @@ export function failures(work: Work, reason: string, isFull: boolean): StorageCo
   ));
 }
 
-/** Returns a failure with the given error for each waiting change. */
 export function refusals({ key, waiting }: Work, error: DynamoError): StorageCompletion[] {
   return waiting.map((change) => ({ kind: "change-failed", change, key, error }));
 }
@@ -123,10 +122,10 @@ export function needsProbe({ waiting }: Work, failure: StoreFailure | null): boo
 }
 
 /**
- * Returns the outcomes that need not wait for the store that has just begun, and sets
+ * Returns the outcomes that need not wait for the commit that has just begun, and sets
  * `work.buffered` and `work.sent`. Unless it was refused, a buffered change is complete at once,
- * and any other write gets the outcome `storing`, which lets its coordinator send it. After a
- * failed store, `storing` is given only if one of the writes has no other coordinator.
+ * and any other write gets the outcome `storing`, which lets its coordinator send it to peers.
+ * After a failed commit, `storing` is given only if one of the writes has no other coordinator.
  */
 export function outcomesAhead(work: Work, failure: StoreFailure | null): StorageCompletion[] {
   const { key, record: { siblings }, applied } = work;
@@ -139,7 +138,7 @@ export function outcomesAhead(work: Work, failure: StoreFailure | null): Storage
     work.applied = applied.filter((each) => !isBuffered(each));
   }
   work.buffered = hasBuffered ? siblings : NO_SIBLINGS;
-  // The writes of one store are in one record, so they are sent together or not at all.
+  // The key's writes are stored in one record, so they are sent to peers together or not at all.
   if (failure === null || applied.some(({ change }) => isLastResort(change))) {
     for (const { change, refusal } of work.applied) {
       if (change.kind !== "write" || refusal !== null) continue;

@@ -22,10 +22,11 @@ export class BootCheck {
     readonly id: number,
     readonly peer: NodeId,
     /**
-     * The `epochsFrom` that this node had on its disk when it sent the check (`registration.ts`).
+     * The lowest epoch that this node may give a range's list of owners (`epochsFrom`), as it was
+     * on the disk when the check was sent. See `registration.ts`.
      */
     readonly toldEpoch: number | undefined,
-    /** True if the check was sent to deliver news: see {@link BootChecks.tell}. */
+    /** True if this call was made to bring the peer news: see {@link BootChecks.tell}. */
     readonly hasNews: boolean,
   ) {}
 }
@@ -33,9 +34,9 @@ export class BootCheck {
 export type BootAnswer = PeerReply & { readonly status: "boot" };
 
 export class BootChecks {
-  /** The peers to which a boot check is in flight. */
+  /** The peers whose answer to a check of this node's disk is still awaited. */
   private readonly asked = new Set<NodeId>();
-  /** The peers that are owed another boot check, because this node has news for them. */
+  /** The peers for which this node has news that it must still send, in another boot check. */
   private readonly untold = new Set<NodeId>();
 
   constructor(private readonly node: NodeContext, private readonly disk: DiskStateKeeper) {}
@@ -48,15 +49,15 @@ export class BootChecks {
     return this.untold;
   }
 
-  /** Drops the boot checks that are owed to nodes which are no longer members. */
+  /** Stops trying to send news to nodes that are no longer members. */
   onRing(): void {
     const { peers } = this.node;
     for (const peer of this.untold) if (!peers.includes(peer)) this.untold.delete(peer);
   }
 
   /**
-   * Sends a boot check to each of `peers` that has none in flight. Sends nothing while this node
-   * waits for a restore.
+   * Asks each of `peers` what it knows of this node's disk, unless a check to that peer is in
+   * flight. Sends nothing while this node waits for a restore from snapshots.
    */
   ask(peers: Iterable<NodeId>): void {
     const { node, disk } = this;
@@ -84,8 +85,8 @@ export class BootChecks {
   }
 
   /**
-   * Sends boot checks to `peers` to deliver news, such as a new doubt. A check that is already in
-   * flight lacks the news, so its peer stays in `untold` and gets another check later.
+   * Sends boot checks to bring `peers` news, such as a possible loss of writes. A check that is
+   * already in flight lacks the news, so its peer stays in `untold` and gets another check later.
    */
   tell(peers: readonly NodeId[]): void {
     for (const peer of peers) this.untold.add(peer);
@@ -93,8 +94,9 @@ export class BootChecks {
   }
 
   /**
-   * Ends a boot check; `answer` is null if the call has failed. If gossip is off, a check with news
-   * is repeated until an answer shows that the peer has the same membership as this node.
+   * Ends a call that checked this node's disk with a peer; `answer` is null if the call has failed.
+   * If gossip is off, a check that carried news is repeated until an answer shows that the peer has
+   * the same membership as this node.
    */
   end({ id, peer, hasNews }: BootCheck, answer: BootAnswer | null): void {
     const { conversations, config, peers } = this.node;
@@ -111,8 +113,8 @@ export class BootChecks {
     const { state } = registry.durable;
     const { record } = doubts;
     const parts = differingParts(partDigestsOf(state), asked.membership);
-    // The answer reports only the durable era. `blank` warns the caller that an era of 0 is not the
-    // cluster's era: this node has not learned the era, or has not saved it yet.
+    // The answer reports the era (the counter for reaping tombstones) only as saved. `blank` warns
+    // the caller that an era of 0 is not the cluster's: this node has not learned or saved it yet.
     const isBlank = (trust.age === "blank" || node.membership.era > 0) && (state.era ?? 0) === 0;
     return {
       status: "boot",
@@ -127,7 +129,10 @@ export class BootChecks {
     };
   }
 
-  /** Answers a boot check from another timeline with the whole membership, and records nothing. */
+  /**
+   * Answers a caller that is on the other side of a restore from snapshots. Sends the whole
+   * membership, and records nothing.
+   */
   answerOutsider(request: number, from: NodeId, asked: RequestOf<"boot.check">): void {
     this.node.out.respond(request, this.answerTo(from, { ...asked, membership: "" }));
   }
@@ -138,19 +143,20 @@ export class BootChecks {
     const reply = this.answerTo(from, asked);
     doubts.onPeerW(from, asked.w);
     this.noteLife(from, asked.life, asked.status);
-    // Without gossip, the caller does not report its life again, so this node saves the life before
-    // it answers. With gossip, or to an `unconfirmed` caller, the answer leaves at once: a
-    // restarted caller takes no writes while it waits, and a full disk must not prolong that wait.
+    // Without gossip, the caller does not report its disk's state again, so this node saves that
+    // state before it answers. With gossip, or to an `unconfirmed` caller, the answer leaves at
+    // once: a restarted caller takes no writes while it waits, and a full disk must not prolong
+    // that wait.
     const isNoted = node.config.gossipIntervalMs === 0 && asked.status !== "unconfirmed";
     if (!isNoted || registry.isDurable) node.out.respond(request, reply);
     else registry.afterwards({ kind: "respond", request, reply });
   }
 
   /**
-   * Records the life that a peer has reported in a boot check or in an answer, but only if gossip
-   * is off. A boot check may be a delayed message from an earlier life. Gossip is the safer source,
-   * because it also carries the recorded life back to the peer, which then raises its incarnation
-   * above that life's.
+   * Records the life (the start and the state of the disk) that a peer has reported in a boot check
+   * or in an answer, but only if gossip is off. A boot check may be a delayed message from an
+   * earlier life. Gossip is the safer source, because it also carries the recorded life back to the
+   * peer, which then raises its incarnation above that life's.
    */
   noteLife(peer: NodeId, life: Life, status: LifeStatus): void {
     const { config, liveness } = this.node;

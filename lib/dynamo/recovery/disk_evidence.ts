@@ -39,9 +39,9 @@ export class DiskEvidence {
   }
 
   /**
-   * Compares this disk with a life that a peer remembers of this node. Reports any other disk that
-   * the life reveals, and raises this node's incarnation above the life's. Returns true if the life
-   * confirms this disk. A life of the present boot is ignored.
+   * Compares this disk with a life (an earlier start of this node) that a peer remembers. Reports
+   * any other disk that the life reveals, and raises this node's incarnation above the life's.
+   * Returns true if the life confirms this disk. A life of the present boot is ignored.
    */
   assess({ dataId, incarnation, bootNumber, writes }: Life): boolean {
     const { boot, membership, recovery, self } = this.node;
@@ -49,11 +49,11 @@ export class DiskEvidence {
     const verdict = verdictOf(life, boot);
     if (verdict === "current" || incarnation >= INCARNATION_MAX) return false;
     const entry = membership.entry(self);
-    // A peer that runs on an old backup may remember a directory with which this node was once
-    // removed. A life of such a directory counts only if this disk is already known to be replaced.
+    // A peer on an old backup may remember a data directory that this node had when it was once
+    // removed. That memory counts as evidence only if this disk is already known to be replaced.
     const isRelevant = !entry?.removedData?.includes(dataId) || recovery.cause === "replaced";
-    // A sole founder that restarts on an empty disk writes a new configuration, which names the new
-    // directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
+    // A node that founded the cluster alone and restarts on an empty disk founds it anew, with the
+    // new directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
     const isFoundedAnew = boot.previous === undefined && entry?.version === 1;
     if (isRelevant && verdict === "older") this.report(ROLLED_BACK, life);
     else if (
@@ -61,8 +61,8 @@ export class DiskEvidence {
     ) {
       this.report("replaced", life);
     }
-    // The higher incarnation destroys the evidence of a backup, so it is saved after the finding.
-    // If a crash left only that incarnation saved, the backup would pass at the next start.
+    // Raising the incarnation (the counter of starts) hides that the disk is a backup, so that fact
+    // is saved first. Otherwise a crash in between would let the backup pass at the next start.
     if (incarnation >= this.disk.wanted.incarnation) {
       this.disk.save({
         incarnation: incarnation + (dataId === boot.dataId ? 1 : STARTS_UNHEARD_MAX),

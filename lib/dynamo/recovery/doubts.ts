@@ -17,13 +17,15 @@ import { compareText } from "../util/compare.ts";
 import { fingerprintOfAll } from "../util/fingerprint.ts";
 
 /**
- * The fewest missing disks that raise a doubt. A write with w = 1 can be lost with any one disk,
- * but with a threshold of 1 every routine replacement of a disk would raise a doubt.
+ * The fewest missing disks that are reported as a possible loss of writes (a doubt). A write with
+ * w = 1 can be lost with any one disk, but with a threshold of 1 every routine replacement of a
+ * disk would raise a doubt.
  */
 export const W_MIN = 2;
 /**
- * How many ids of ended doubts are kept, so that a lagging peer cannot reopen those doubts. The
- * limit assumes that any disk on which an even older doubt is still open has become outdated.
+ * How many ids of ended doubts (reports of possible data loss) are kept, so that a lagging peer
+ * cannot reopen those doubts. The limit assumes that any disk on which an even older doubt is still
+ * open has become too old to be used.
  */
 const ENDED_MAX = 8_192;
 
@@ -32,8 +34,8 @@ export class Doubts {
   private readonly ended: Set<string>;
   /**
    * The W that each peer last reported since this node's start, removed peers included. The list
-   * stays empty if this node's own W is at most {@link W_MIN}, because the threshold for a doubt is
-   * then at its minimum anyway.
+   * stays empty if this node's own W is at most {@link W_MIN}, because the number of missing disks
+   * that counts as a possible loss of writes is then at its minimum anyway.
    */
   private told: readonly (readonly [NodeId, number])[] = [];
 
@@ -53,9 +55,9 @@ export class Doubts {
   }
 
   /**
-   * Returns the number of missing disks that raises a doubt. That is the smallest W of this node
-   * and `nodes`, since any of them may have coordinated a write, but at least {@link W_MIN}. A node
-   * that has not reported its W counts as having {@link W_MIN}.
+   * Returns the number of missing disks that counts as a possible loss of writes. That is the
+   * smallest W of this node and `nodes`, since any of them may have coordinated a write, but at
+   * least {@link W_MIN}. A node that has not reported its W counts as having {@link W_MIN}.
    */
   smallestW(nodes: readonly NodeId[]): number {
     const told = new Map(this.told);
@@ -66,33 +68,31 @@ export class Doubts {
     return this.open.size > 0;
   }
 
-  /**
-   * The open and ended doubts, as they are saved and sent; undefined if this node knows of none.
-   */
+  /** The open and ended reports of possible data loss, as saved and sent; undefined if none. */
   get record(): DoubtRecord | undefined {
     if (this.open.size + this.ended.size === 0) return undefined;
     return { open: [...this.open.values()], ended: [...this.ended] };
   }
 
-  /** The disks that open doubts list as missing and that have not come back. */
+  /** The disks that are named in open reports of possible data loss and have not come back. */
   get missing(): MissingDisk[] {
     return distinct([...this.open.values()].flatMap(missingOf));
   }
 
-  /** Returns the sorted starts of the ring's ranges that are wholly or partly in doubt. */
+  /** Returns the sorted starts of the ring's ranges that overlap a possible loss of writes. */
   startsIn(ring: Ring): Position[] {
     return [...new Set([...this.open.values()].flatMap((doubt) => startsOf(doubt, ring)))]
       .toSorted();
   }
 
-  /** True if the position is in a range that is in doubt. */
+  /** True if the position is in a range in doubt, which may have lost acknowledged writes. */
   covers(position: Position): boolean {
     return [...this.open.values()].some((doubt) =>
       doubt.ranges.some(({ start, end }) => isWithin(position, start, end))
     );
   }
 
-  /** True if any part of the span is in a range that is in doubt. */
+  /** True if any part of the span is in a range in doubt, which may have lost writes. */
   overlaps({ start, end }: Span): boolean {
     const isInside = (range: Interval): boolean => range.start > start && isBelow(range.start, end);
     return this.covers(start) ||
@@ -100,9 +100,9 @@ export class Doubts {
   }
 
   /**
-   * Records that the disks in `found` were missing while `range` was copied, if they belong to at
-   * least `w` nodes. Returns `new` for a new doubt, `wider` if an open doubt has gained the range,
-   * and null if nothing has changed.
+   * Records a possible loss of writes (a doubt) if the disks in `found`, which were missing while
+   * `range` was copied, belong to at least `w` nodes. Returns `new` for a new doubt, `wider` if an
+   * open doubt has gained the range, and null if nothing has changed.
    *
    * `finder` names one start of one node, and goes into the doubt's id. So only one node ever adds
    * ranges to a doubt, and `merge` can take the ranges of the higher version. The sorted list of
@@ -124,7 +124,7 @@ export class Doubts {
     return version === 0 ? "new" : "wider";
   }
 
-  /** Merges a peer's record of doubts, and returns true if anything in it was new. */
+  /** Merges a peer's reports of possible data loss, and returns true if anything was new. */
   merge({ open, ended }: DoubtRecord): boolean {
     const before = JSON.stringify(this.record);
     for (const id of ended) if (this.open.has(id) || this.ended.size < ENDED_MAX) this.end(id);
@@ -138,13 +138,17 @@ export class Doubts {
   }
 
   /**
-   * Marks the matching disks as back, and ends the doubts with fewer than W disks still missing.
+   * Marks the matching missing disks as back. A doubt, which reports a possible loss of writes,
+   * ends when fewer than W of its disks are still missing.
    */
   onBack(isBack: (disk: MissingDisk) => boolean): void {
     for (const doubt of this.open.values()) this.update(doubt, isBack);
   }
 
-  /** Ends each doubt whose ranges are all in `named`, and returns the starts of those ranges. */
+  /**
+   * Ends each report of possible data loss (a doubt) whose ranges are all in `named`, and returns
+   * the starts of those ranges.
+   */
   accept(named: ReadonlySet<Position>, ring: Ring): Position[] {
     return [...this.open.values()].flatMap((doubt) => {
       const starts = startsOf(doubt, ring);
@@ -193,7 +197,7 @@ function startsOf({ ranges }: RangeDoubt, ring: Ring): Position[] {
     .map(({ start }) => ring.range(ring.rangeAt(start)).start);
 }
 
-/** Adds a range and joins adjacent ones, so that a doubt about thousands of ranges stays small. */
+/** Adds a range and joins adjacent ones, so that a list of thousands of ranges stays small. */
 function withRange(ranges: readonly Interval[], { start, end }: Interval): Interval[] {
   const left = ranges.find((each) => each.end === start);
   const right = ranges.find((each) => each.start === end && each !== left);

@@ -12,8 +12,9 @@ export type OlderFields = {
 };
 
 /**
- * True if the disk is saved as settled, or an older release recorded that it once was. If such a
- * disk has no `neverComplete` list, all ranges are complete on it.
+ * True if the disk is saved as settled (with no data left to copy back), or an older release
+ * recorded that it once was. If such a disk has no `neverComplete` list, all ranges are complete on
+ * it.
  */
 export function wasEverSettled(
   { condition, wasWhole }: OlderFields,
@@ -22,14 +23,14 @@ export function wasEverSettled(
 }
 
 /**
- * True if an older release began to refill the store, and had not yet updated the node's membership
- * entry (`registration.ts`). The refill of such a store begins again.
+ * True if an older release began to copy this node's data back from other owners, and had not yet
+ * updated the node's membership entry (`registration.ts`). That copying begins again.
  */
 export function isUnregistered({ refilled }: OlderFields): boolean {
   return refilled === true;
 }
 
-/** True if the store was migrated from a release whose starts no peer remembers. */
+/** True if the disk was last used by an older release, whose starts no peer remembers. */
 export function isUnremembered({ migrated }: OlderFields): boolean {
   return migrated === true;
 }

@@ -94,7 +94,8 @@ export class RecoveryDriver {
         return holdings.forget();
       case "refill":
         // The node may have started on an old directory under a mount point, with its real volume
-        // not mounted. Hold the eras back for a grace time, so that the volume can still return.
+        // not mounted. Hold back the reaping eras for a grace time, so that the volume does not
+        // become too old to return.
         if (cause === "replaced" && node.boot.condition === SETTLED) recovery.returnedAt = out.now;
         this.copying.refill();
         this.disk.save({ condition: "recovering" });
@@ -107,8 +108,8 @@ export class RecoveryDriver {
       case "report":
         return out.emit({ type: "caught-up" });
       case "inquire":
-        // The disk is saved as `recovering`, so that it serves no R = 1 reads if the node restarts
-        // and reaches no peer.
+        // The disk may be too old to use. It is saved as `recovering`, so that it serves no R = 1
+        // reads if the node restarts and reaches no peer.
         if (node.isMember) this.disk.save({ condition: "recovering" });
         this.age.inquire();
         this.checks.ask(node.peers);
@@ -139,8 +140,8 @@ export class RecoveryDriver {
   private announce(): void {
     const { node, disk } = this;
     this.gossipDriver.describe(disk.life, disk.status);
-    // While the roll call is `idle`, the life needs no boot checks of its own. A new disk has
-    // nothing for peers to remember yet, and a used disk will report its life in the roll call.
+    // Until the node begins to ask peers about its disk, this start needs no separate report. A
+    // new disk has nothing for peers to remember yet, and a used disk is reported in the roll call.
     if (node.recovery.rollCall.state !== "idle") this.tellWithoutGossip(witnessesOf(node));
   }
 
@@ -162,7 +163,7 @@ export class RecoveryDriver {
     this.wake();
   }
 
-  /** Compares this disk with a life that a peer remembers of this node, and acts on the result. */
+  /** Compares this disk with what a peer remembers of this node's disk, and acts on that. */
   judge(remembered: Life): void {
     this.evidence.assess(remembered);
     this.advance();
@@ -171,7 +172,7 @@ export class RecoveryDriver {
   // Boot checks -----------------------------------------------------------------------------------
 
   /**
-   * Sends a boot check to a peer that has just called or replied, if the roll call still lacks its
+   * When a peer calls or replies, asks it about this node's disk if the roll call still lacks its
    * answer. That peer is reachable, and may be the only one that knows of a later disk.
    */
   onContact(peer: NodeId): void {
@@ -188,7 +189,8 @@ export class RecoveryDriver {
   }
 
   /**
-   * Ends a boot check. `reply` is null if the call has failed, which says nothing about the disk.
+   * Handles a peer's answer to a check of this node's disk. `reply` is null if the call has failed,
+   * which says nothing about the disk.
    */
   onReply(check: BootCheck, reply: PeerReply | null): void {
     const answer = reply?.status === "boot" ? reply : null;
@@ -209,15 +211,16 @@ export class RecoveryDriver {
     if (isMember) {
       rollCall.noteMember(peer);
       doubts.onPeerW(peer, answer.w);
-      // Only a member whose disk is not `blank` knows the cluster's era. A former member does not,
-      // because it has stopped adopting new eras.
+      // Only a member whose disk is not `blank` knows the era, the cluster's counter for reaping
+      // tombstones. A former member does not, because it has stopped adopting new eras.
       if (answer.blank !== true) this.on({ kind: "dated" });
     }
     onCompared(node, peer, toldEpoch, answer.membership?.parts ?? []);
     this.checks.noteLife(peer, answer.life, answer.lifeStatus);
     const remembers = answer.remembered !== null && this.evidence.assess(answer.remembered);
-    // Without gossip, few peers remember this disk, and after a migration none does. Waiting for
-    // such a peer could block reads for long, so in both cases any member's answer is enough.
+    // A restarted node normally waits for a peer that remembers its disk. Without gossip, few peers
+    // do, and after a migration from an older release none does. Waiting could then block reads for
+    // long, so in both cases any member's answer is enough.
     const isEnough = isMember && (config.gossipIntervalMs === 0 || isUnremembered(boot));
     this.on({ kind: remembers || isEnough ? "remembered" : "answered" });
     this.learnDoubts(peer, answer.doubts);
@@ -228,8 +231,8 @@ export class RecoveryDriver {
     const { boot, membership, registry, recovery: { doubts } } = this.node;
     if (record === undefined || !membership.isActive(peer) || !this.copying.learn(record)) return;
     registry.save();
-    // A doubt may name a later life of this node's directory, which no peer remembers any more.
-    // Such a life exposes this disk as a backup.
+    // A doubt's list of missing disks may name a later state of this node's directory, which no
+    // peer remembers any more. That shows this disk to be a backup.
     for (const disk of doubts.missing) {
       if (disk.id === boot.self && disk.dataId === boot.dataId) this.evidence.assess(disk);
     }
@@ -263,10 +266,10 @@ export class RecoveryDriver {
     this.wake(true);
   }
 
-  /** Sends the boot checks that had to wait until a change of the membership was durable. */
+  /** Sends peers the news and checks that had to wait until a membership change was durable. */
   onMembershipSaved(): void {
     const { node } = this;
-    // The digest leaves out the era. A new era needs no boot checks, because reaping announces it.
+    // The digest leaves out the era, the counter for reaping tombstones: reaping announces it.
     const { digest } = node.registry.durable;
     if (digest !== this.toldDigest) this.tellWithoutGossip(node.peers);
     this.toldDigest = digest;
@@ -300,8 +303,9 @@ export class RecoveryDriver {
     this.advanceRollCall();
     if (node.removal.isOut) return this.wake();
     const isTold = rollCall.isAnswered || node.peers.length === 0;
-    // The clients' wait gives peers time to expose a backup. A `replaced` disk is already exposed,
-    // so the node goes on once a peer has sent the membership and no boot check is in flight.
+    // Clients wait after a start so that peers can reveal that the disk is an old backup. A disk
+    // known to be `replaced` needs no such wait, so the node goes on once a peer has sent the
+    // membership and no boot check is in flight.
     const hasWaited = recovery.isReady || (recovery.trust.state === "replaced" && this.isQuiet);
     if (hasWaited) this.on({ kind: isTold ? "told" : "unanswered" });
     if (membership.era > 0) this.on({ kind: "dated" });
@@ -313,8 +317,8 @@ export class RecoveryDriver {
     if (recovery.cause === null && (node.isMember || disk.wanted.condition !== undefined)) {
       disk.save({ condition: SETTLED });
     }
-    // The end of the refill must be durable before the directory is registered. Once the membership
-    // names this directory, a restart can no longer see from it that the disk was replaced.
+    // Save that the disk's data has been copied back before putting its directory's id into the
+    // membership. Once the id is there, a restart can no longer see that the disk was replaced.
     if (disk.isDurablySettled && isTrusted(servingOf(recovery.trust))) {
       registerDirectory(node);
       if (isRegistered(node)) this.on({ kind: "saved" });
@@ -324,8 +328,8 @@ export class RecoveryDriver {
   }
 
   /**
-   * Closes the roll call once all peers have answered. Until then, ends the clients' wait for the
-   * roll call when `hasBlockedEnough` is true.
+   * Closes the roll call, which asks every peer about this node's disk, once all have answered.
+   * Until then, ends the clients' wait for the roll call when `hasBlockedEnough` is true.
    */
   private advanceRollCall(): void {
     const { out, peers, removal, recovery: { rollCall } } = this.node;
@@ -342,9 +346,9 @@ export class RecoveryDriver {
   }
 
   /**
-   * True if clients wait for the roll call, and should not wait any longer. The wait ends when
-   * `patienceMs` is over, when the node refuses all requests anyway, or when one peer remembers the
-   * disk and no boot check is in flight.
+   * True if clients wait for peers to check this node's disk, and should not wait any longer. The
+   * wait ends when `patienceMs` is over, when the node refuses all requests anyway, or when one
+   * peer remembers the disk and no boot check is in flight.
    */
   private get hasBlockedEnough(): boolean {
     const { out, removal, recovery: { rollCall: { blocksUntil }, trust } } = this.node;
@@ -353,7 +357,7 @@ export class RecoveryDriver {
       (trust.state === "remembered" && this.isQuiet);
   }
 
-  /** True if some node has answered a boot check, and no other check is in flight. */
+  /** True if some node has answered a check of this node's disk, and no check is in flight. */
   private get isQuiet(): boolean {
     return this.node.recovery.rollCall.isAnswered && !this.checks.areInFlight;
   }
@@ -385,8 +389,9 @@ export class RecoveryDriver {
   }
 
   /**
-   * True if the node must keep asking the peers that have not answered the roll call: its disk is
-   * neither confirmed nor refilled, or it is a member that has yet to learn the era from a peer.
+   * True if the node must keep sending boot checks to the peers that have not answered: its disk is
+   * neither confirmed as its latest nor refilled from other owners, or it is a member that has yet
+   * to learn the era (the counter for reaping tombstones) from a peer.
    */
   private get needsAnswers(): boolean {
     const { isMember, peers, recovery: { trust: { state, age } } } = this.node;
@@ -403,7 +408,6 @@ export class RecoveryDriver {
       unawareOf(node).length > 0;
   }
 
-  /** True if recovery has no work left and no boot check in flight. */
   get isAtRest(): boolean {
     return !this.isWaiting && !this.checks.areInFlight;
   }

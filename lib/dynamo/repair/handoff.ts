@@ -95,7 +95,7 @@ export class Handoff {
     const { run: { target }, place: { key } } = delivery;
     const siblings = record?.siblings ?? [];
     const hint = record === null ? undefined : hintOf(record, target);
-    // The hint index may name a record without a hint for the target. Only that entry is removed.
+    // The hint index may list a record with no hint for the target. That index entry is removed.
     const to = hint === undefined
       ? node.self
       : this.destination(delivery, node.out.now - hint.since);

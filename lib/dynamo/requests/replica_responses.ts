@@ -13,7 +13,7 @@ import { sameSiblings, type Siblings, type Version } from "../versions/versions.
 interface ReplicaResponse {
   readonly node: NodeId;
   readonly primary: boolean;
-  /** The replica's slot in the key's range. Null for a stand-in that owns no slot. */
+  /** The replica's slot, one of a range's N places for owners; null if it is no known owner. */
   readonly slot: number | null;
   readonly sentAt: Micros;
   outcome: ReplicaTrace["outcome"];
@@ -37,8 +37,8 @@ export class ReplicaResponses {
   /** The error messages of the replicas that failed because their data may be incomplete. */
   readonly recoveries: string[] = [];
   /**
-   * The number of distinct copies among the answers. Each slot counts once: if an owner and its
-   * successor both answer, they stand for one copy. So `answered` can be below `answerers.length`.
+   * The number of distinct copies among the answers. If an owner and the node that takes over its
+   * slot both answer, they stand for one copy. So `answered` can be below `answerers.length`.
    */
   answered = 0;
   /** How many of the answers in `answered` came from primaries. */
@@ -98,8 +98,8 @@ export class ReplicaResponses {
     this.answered++;
     if (response.primary) this.answeredPrimaries++;
     else if (siblings?.length === 0) this.emptyStandIns++;
-    // Ignore the caveats of stand-ins, which are not expected to have the key anyway. The exception
-    // is `lost`: only an owner says that, even if an outdated ring made it a stand-in in this read.
+    // Ignore a stand-in's warning that it may be missing the key: it is not expected to have it.
+    // Keep `lost`, which only an owner says, even if an outdated ring made it a stand-in here.
     if (caveat === "lost" || (caveat !== undefined && response.slot !== null)) {
       (this.caveats ??= []).push({ node, primary: response.primary, caveat });
     }
@@ -194,7 +194,7 @@ export class ReplicaResponses {
     });
   }
 
-  /** True if any node that holds or held the slot has answered. */
+  /** True if any node that holds or held this one of the N places for owners has answered. */
   private hasAnswered(slot: number): boolean {
     return this.list.some((p) => p.slot === slot && p.outcome === "answered");
   }

@@ -9,7 +9,7 @@ export interface Life {
   readonly incarnation: number;
   /** A random number for each start, which tells apart two starts with the same incarnation. */
   readonly bootNumber: number;
-  /** How many changes the disk had committed when the node reported this life. */
+  /** How many changes the disk had committed when the node described the disk to its peers. */
   readonly writes: number;
 }
 
@@ -26,7 +26,7 @@ export const UNKNOWN_DIRECTORY = "unknown";
  */
 export type LifeStatus = "unconfirmed" | "recovering" | "settled";
 
-/** A peer's last known life, as it is kept on this node's disk. */
+/** A peer's last known start and disk state, as they are kept on this node's disk. */
 export interface PeerLife extends Life {
   readonly id: NodeId;
 }

@@ -10,9 +10,10 @@ export interface StoredRecord {
   readonly key: string;
   readonly siblings: Siblings;
   /**
-   * The actor under which this node issues dots for the key. The actor is never replicated. If it
-   * is missing, retired or from an earlier boot, the disk may not know all its dots, so the next
-   * write chooses an actor anew (`VersionChanges.actorFor`). That way no dot is issued twice.
+   * The actor (the name in vector clocks) under which this node numbers its writes of the key. This
+   * field is never replicated. If the actor is missing, retired or from an earlier boot, the disk
+   * may not know all its writes, so the next write chooses an actor anew
+   * (`VersionChanges.actorFor`). That way no two writes get the same dot.
    */
   readonly actor?: Actor;
   /** The record's hints, one for each node to which this node must deliver it. Never replicated. */
@@ -39,7 +40,7 @@ export interface Hint {
   readonly since: Micros;
 }
 
-/** The nodes for which a store of a record adds or removes a hint. */
+/** The target nodes whose hints are added or removed when a record is written to disk. */
 export interface HintChange {
   readonly add?: readonly NodeId[];
   readonly remove?: readonly NodeId[];
