@@ -34,12 +34,13 @@ const STAGE_PROGRAM = `
 `;
 
 /**
- * Prints links to a run, a lesson and the staleness calculator, and the names of the bugs that
- * links can contain.
+ * Prints links to a run, a lesson and the staleness calculator, and the names of the bugs and views
+ * that links can contain.
  */
 const LINKS_PROGRAM = `
   import { pbsAddress, pbsState } from "./islands/pbs/pbs_model.ts";
   import { readLesson } from "./islands/lesson/lesson.ts";
+  import { VIEWS } from "./islands/stage/views.ts";
   import { EXAMPLES } from "./islands/time_machine/examples.ts";
   import { linkLesson, linkTo } from "./islands/time_machine/link.ts";
   import { MUTANTS } from "./lib/simulation/mutants/mutants.ts";
@@ -58,7 +59,40 @@ const LINKS_PROGRAM = `
     ),
     staleness: pbsAddress(pbsState(new URLSearchParams(question + "&r=2&w=1"))),
     bugs: MUTANTS.map(({ name }) => name),
+    views: Object.keys(VIEWS),
   }, null, 2));
+`;
+
+/**
+ * Prints questions of the workbench, each as the file of "Save the question" and as a link, with its
+ * numbers of points and runs. The questions are the examples, one for each fault of the menu, and
+ * one with a dropped trace.
+ */
+const QUESTIONS_PROGRAM = `
+  import { linkQuestion } from "./islands/time_machine/link.ts";
+  import { FAULT_MENU, withFault } from "./islands/workbench/fault_menu.ts";
+  import { withNamedFiles } from "./islands/workbench/named_files.ts";
+  import { flattened } from "./islands/workbench/question.ts";
+  import { check } from "./islands/workbench/worker/check.ts";
+  import { readTrace } from "./lib/readers/trace.ts";
+  import { STARTING_POINTS } from "./server/runs/starting_points.ts";
+  const plain = flattened(STARTING_POINTS.find(({ question }) => question.name === "skew").question);
+  const trace = readTrace("time_ms,key,operation\\n0,cart,put\\n40,cart,get\\n", {});
+  const questions = [
+    ...STARTING_POINTS,
+    ...Object.keys(FAULT_MENU)
+      .map((label) => ({ label, question: withFault(plain, label, check(plain)) })),
+    {
+      label: "A trace",
+      question: withNamedFiles(plain, [{ name: "trace.csv", kind: "trace", ...trace }]),
+    },
+  ];
+  async function kept({ label, question }) {
+    const { message, pointCount, runCount } = check(question);
+    if (message !== undefined) throw new Error(label + ": " + message);
+    return { label, file: question, link: await linkQuestion(question), pointCount, runCount };
+  }
+  console.log(JSON.stringify(await Promise.all(questions.map(kept))));
 `;
 
 /**
@@ -128,6 +162,7 @@ const FAILURE_PROGRAM = `
 export const RECORDS: Readonly<Record<string, (checkout: Checkout) => Promise<string>>> = {
   "stage.json.br": (checkout) => evaluate(checkout, STAGE_PROGRAM),
   "links.json": (checkout) => evaluate(checkout, LINKS_PROGRAM),
+  "questions.json.br": (checkout) => evaluate(checkout, QUESTIONS_PROGRAM),
   "answers.json": (checkout) => evaluate(checkout, ANSWERS_PROGRAM),
   "lessons.json.br": (checkout) => evaluate(checkout, LESSONS_PROGRAM),
   "failure.json.br": (checkout) => evaluate(checkout, FAILURE_PROGRAM),

@@ -6,7 +6,9 @@ import { answersCsv } from "../../islands/lesson/answers_csv.ts";
 import { answersIn, isSolved, workFile } from "../../islands/lesson/progress.ts";
 import { pbsAddress, pbsState } from "../../islands/pbs/pbs_model.ts";
 import { staged, timeMachine } from "../../islands/stage/testing/time_machine.ts";
-import { readLink, readLinkedLesson } from "../../islands/time_machine/link.ts";
+import { readView } from "../../islands/stage/views.ts";
+import { readLink, readLinkedLesson, readLinkedQuestion } from "../../islands/time_machine/link.ts";
+import { check } from "../../islands/workbench/worker/check.ts";
 import { mutantNamed } from "../../lib/simulation/mutants/mutants.ts";
 import { runScenario } from "../../lib/simulation/run.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -127,10 +129,12 @@ testEach(
 );
 
 testEach("links.json", "shared links open", async (dir) => {
-  const { run, lesson, staleness, bugs } = readJson(dir, "links.json");
+  // The views are recorded from 0.6.0 on.
+  const { run, lesson, staleness, bugs, views = [] } = readJson(dir, "links.json");
   assert.equal(readLesson(await readLinkedLesson(lesson)).id, "hints");
   assert.equal(pbsAddress(pbsState(new URLSearchParams(staleness))), staleness);
   assert.deepEqual(bugs.filter((name: string) => mutantNamed(name) === undefined), []);
+  for (const view of views) assert.equal(readView(`?view=${view}`), view);
   const linked = await readLink(run);
   assert.ok(linked !== null);
   const opened = editable(parseScenario(linked.scenario));
@@ -139,4 +143,11 @@ testEach("links.json", "shared links open", async (dir) => {
     parseScenario({ ...opened, faults: linked.faults, workload }),
   );
   assert.deepEqual([operations.total, faults], [1, { crash: 1 }]);
+});
+
+testEach("questions.json.br", "the workbench's questions open as files and links", async (dir) => {
+  for (const { label, file, link, pointCount, runCount } of readJson(dir, "questions.json.br")) {
+    assertKeeps(await readLinkedQuestion(link), file, `the link of ${label}`);
+    assertKeeps(check(file), { message: undefined, pointCount, runCount }, label);
+  }
 });
