@@ -11,6 +11,7 @@ export const RELEASES = [
   "650abf37",
   "56d213ac",
   "86f67dd0",
+  "d7b13b00",
 ] as const;
 export type Release = typeof RELEASES[number];
 export const LATEST = RELEASES.at(-1) as Release;
