@@ -9,44 +9,24 @@ import { runScenario } from "../../lib/simulation/mod.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { faultsFor } from "../../lib/simulation/scenario/swarm.ts";
 import { withDirectory } from "../support/live_cluster.ts";
-import { CERT, KEY, OTHER_CERT } from "../../nodes/rpc/testing/certificates.ts";
 import { launchBrowser } from "../support/browser.ts";
-import { releasesFrom, withRelease } from "../released/released.ts";
 import { PROJECT } from "../support/sources.ts";
 import { type Example, examplesOf, installExports, runIn, RUNTIMES } from "./user_project.ts";
 import { importsOfAllTypes, NARROWED_USES, RELEASED_USES } from "./client_types.ts";
-import { programOf } from "./typescript_program.ts";
+import {
+  at,
+  compilesExamples,
+  errorsOf,
+  LOOPBACK,
+  runsPlain,
+  runsReleasedClients,
+  runsSecure,
+  TOKEN,
+  withNode,
+  writeFiles,
+} from "./manual_examples.ts";
 
-const TOKEN = "the-token-of-this-test";
-const LOOPBACK = { hostname: "127.0.0.1", port: 0, onListen: () => {} };
 const IMPORT_CLIENT = 'import { DynamoClient } from "dynamo-simulator/client";';
-
-/** Runs `use` with a new cluster of one node. Each entry of `files` is a flag and its file's text. */
-function withNode(
-  files: Record<string, string>,
-  flags: readonly string[],
-  use: (url: string) => Promise<void>,
-): Promise<void> {
-  return withDirectory(async (directory) => {
-    const args = ["--port", "0", "--kv", join(directory, "node.sqlite3"), ...flags];
-    for (const [flag, text] of Object.entries(files)) {
-      await Deno.writeTextFile(join(directory, flag), text);
-      args.push(`--${flag}`, join(directory, flag));
-    }
-    await using node = new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "--cached-only", join(PROJECT, "cli/node.ts"), ...args],
-      stdout: "piped",
-      stderr: "null",
-    }).spawn();
-    let ready = "";
-    for await (const text of node.stdout.pipeThrough(new TextDecoderStream())) {
-      if ((ready += text).includes("\n")) break;
-    }
-    await use(JSON.parse(ready).url);
-  });
-}
-
-const at = (url: string, { code }: Example) => code.replace(/https?:\/\/127\.0\.0\.1:9101/, url);
 
 Deno.test("exports", async (t) => {
   const [plain, secure, listing, merging, ...others] = await examplesOf("client.md");
@@ -58,19 +38,7 @@ Deno.test("exports", async (t) => {
     await t.step("the example of a listing runs", () => runsPlain(project, listing));
     await t.step("the example of sets and counters runs", () => runsPlain(project, merging));
     await t.step("the client takes a token and a CA", () => runsSecure(project, secure));
-    for (const release of releasesFrom("e82594cd")) {
-      await t.step(
-        `the client's examples of ${release} run`,
-        () =>
-          withRelease(release, async (old) => {
-            const [plain, secure, ...others] = await examplesOf(join(old, "docs", "client.md"));
-            await runsPlain(project, plain);
-            await runsSecure(project, secure);
-            assert.notDeepEqual(others, []);
-            for (const example of others) await runsPlain(project, example);
-          }),
-      );
-    }
+    await runsReleasedClients(t, project, "long");
     await t.step(
       "a write is sent once, and has failed only if it was not sent",
       () => reportsOutcomes(project),
@@ -88,52 +56,9 @@ Deno.test("exports", async (t) => {
     await t.step("the README's merge fails alike everywhere", () => failsAlike(project, built));
     await t.step("they load with require, also in another realm", () => loadsWithRequire(project));
     await t.step("the types hold in a strict project", () => checksTypes(project, built));
-    await t.step("the manuals' examples compile", () => compilesExamples(project));
+    await t.step("the manuals' examples compile", () => compilesExamples(project, "long"));
   });
 });
-
-async function runsPlain(project: string, example: Example): Promise<void> {
-  const proxied: string[] = [];
-  await using proxy = Deno.serve(LOOPBACK, ({ url }) => (proxied.push(url), new Response()));
-  const proxyUrl = `http://127.0.0.1:${proxy.addr.port}`;
-  const proxies = { HTTP_PROXY: proxyUrl, http_proxy: proxyUrl, NO_PROXY: "", no_proxy: "" };
-  const env = { ...proxies, NODE_USE_ENV_PROXY: "1" };
-  await withNode({}, ["--list-keys"], async (url) => {
-    for (const runtime of RUNTIMES) {
-      const code = at(url, example).replaceAll(/"(cart|basket|visits)"/g, `"$1-${runtime}"`);
-      assert.deepEqual(await runIn(project, runtime, code, env), example.prints);
-    }
-  });
-  assert.deepEqual(proxied, []);
-}
-
-async function runsSecure(project: string, example: Example): Promise<void> {
-  await Deno.writeTextFile(join(project, "token"), `${TOKEN}\n`);
-  await Deno.writeTextFile(join(project, "cert.pem"), CERT);
-  await withNode({ "cert": CERT, "key": KEY, "kv-token-file": TOKEN }, [], async (url) => {
-    const variants = [
-      { token: TOKEN, ca: CERT, routing: "partition-aware" },
-      { token: "another-token", ca: CERT },
-      { token: TOKEN, ca: OTHER_CERT },
-      { token: TOKEN },
-    ];
-    const code = `${at(url, example)}
-      for (const options of ${JSON.stringify(variants)}) {
-        const other = new DynamoClient({ nodes: ["${url}"], ...options });
-        const { outcome, error } = await other.put("large", new Uint8Array(500_000));
-        console.log(outcome, error?.code ?? (await other.delete("large")).outcome);
-      }`;
-    for (const runtime of RUNTIMES) {
-      assert.deepEqual(await runIn(project, runtime, code), [
-        ...example.prints,
-        "ok ok",
-        "failed unauthorized",
-        "failed unreachable",
-        "failed unreachable",
-      ]);
-    }
-  });
-}
 
 /**
  * Checks the outcomes that the client reports. The test program runs its own server, which picks
@@ -293,14 +218,6 @@ async function loadsWithRequire(project: string): Promise<void> {
   assert.deepEqual(others, [imported, imported]);
 }
 
-function errorsOf(files: readonly string[], options: ts.CompilerOptions): string[] {
-  const all = { strict: true, noEmit: true, types: [], skipDefaultLibCheck: true, ...options };
-  return ts.getPreEmitDiagnostics(programOf(files, all))
-    .map(({ messageText, file }) =>
-      `${ts.flattenDiagnosticMessageText(messageText, " ")} (${file?.fileName})`
-    );
-}
-
 const TYPED = `import { DynamoClient, type GetResult, SetWriter } from "dynamo-simulator/client";
   import "dynamo-simulator/globals";
   import { fuzz, runScenario, type Scenario, simulate } from "dynamo-simulator/simulation";
@@ -324,13 +241,6 @@ const TYPED = `import { DynamoClient, type GetResult, SetWriter } from "dynamo-s
   runScenario({ config: { mode: "other" } });
 `;
 
-function writeFiles(project: string, texts: Record<string, string>): string[] {
-  return Object.entries(texts).map(([name, text]) => {
-    Deno.writeTextFileSync(join(project, name), text);
-    return join(project, name);
-  });
-}
-
 function checksTypes(project: string, built: string): void {
   const both = writeFiles(project, {
     "common.cts": TYPED,
@@ -353,50 +263,6 @@ function checksTypes(project: string, built: string): void {
     "all_types.ts": importsOfAllTypes(built),
   });
   assert.deepEqual(errorsOf(uses, { ...strict, module: Kind.NodeNext }), []);
-}
-
-/**
- * The few declarations that the examples need, in place of `@types/node` and the libraries' types.
- */
-const NODE_TYPES = `
-  declare module "node:fs" { export function readFileSync(path: string, as: "utf8"): string; }
-  declare const Deno: Record<"serve" | "test", (...args: unknown[]) => unknown>;
-  declare module "node:process";
-  declare module "axios";
-  declare module "supertest";
-  declare module "express" {
-    export default function (): { post(path: string, serve: (request: any, response: any) => unknown): any };
-  }
-  declare module "node:test" {
-    export function test(name: string, run: (t: { after(run: () => unknown): void }) => unknown): void;
-  }
-  declare module "node:assert/strict" {
-    const assert: {
-      ok(value: unknown, message?: string): asserts value;
-      equal<T>(actual: unknown, expected: T, message?: string): asserts actual is T;
-      deepEqual<T>(actual: unknown, expected: T): asserts actual is T;
-    };
-    export default assert;
-  }`;
-
-async function compilesExamples(project: string): Promise<void> {
-  const texts: Record<string, string> = { "node.d.ts": NODE_TYPES };
-  const addManual = async (name: string, folder: string) => {
-    for (const page of ["client.md", "testing.md"]) {
-      const examples = await examplesOf(join(folder, "docs", page), "js|ts");
-      assert.ok(examples.length >= 3, `${page} of ${name}`);
-      for (const [i, { code }] of examples.entries()) texts[`${name}-${page}-${i + 1}.ts`] = code;
-    }
-  };
-  await addManual("current", PROJECT);
-  for (const [i, { code }] of (await examplesOf("testing-reference.md")).entries()) {
-    texts[`current-testing-reference.md-${i + 1}.ts`] = code;
-  }
-  // The manuals of earlier releases had no TypeScript examples.
-  for (const release of releasesFrom("650abf37")) {
-    await withRelease(release, (old) => addManual(release, old));
-  }
-  assert.deepEqual(errorsOf(writeFiles(project, texts), { module: ts.ModuleKind.NodeNext }), []);
 }
 
 /** No test executes every line, so the compiler is used to find built-ins that Node.js 20 lacks. */

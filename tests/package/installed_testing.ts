@@ -6,7 +6,7 @@ import { type Installed, outputOf } from "./installed_package.ts";
 import { isAlive, withDirectory } from "../support/live_cluster.ts";
 import { until } from "../support/until.ts";
 import { runTask, type Task } from "../support/new_machine.ts";
-import { releasesFrom, withRelease } from "../released/released.ts";
+import { releasesFrom, shareOf, type Suite, withRelease } from "../released/released.ts";
 import { PROJECT } from "../support/sources.ts";
 import { type Example, examplesOf } from "./user_project.ts";
 
@@ -183,8 +183,8 @@ async function runsManual(user: Installed, folder: string, TMPDIR: string): Prom
   if (existsSync(reference)) await assertPrint(user, await examplesOf(reference), TMPDIR);
 }
 
-export async function runsExamples(user: Installed): Promise<void> {
-  assert.deepEqual(examplesIn(user.files), examplesIn(PROJECT));
+/** Installs the packages that the examples import. */
+export async function installForExamples(user: Installed): Promise<void> {
   // Install in the folder above the project, so that npm leaves the installed package alone.
   await outputOf(
     join(user.cwd, ".."),
@@ -194,26 +194,32 @@ export async function runsExamples(user: Installed): Promise<void> {
     "--no-audit",
     ...EXAMPLES_NEED,
   );
+}
+
+export async function runsExamples(user: Installed): Promise<void> {
+  assert.deepEqual(examplesIn(user.files), examplesIn(PROJECT));
+  await installForExamples(user);
   // Failing runs save their files in this temporary directory.
   return withDirectory((TMPDIR) => runsManual(user, user.files, TMPDIR));
 }
 
 /**
- * Checks that the example programs of earlier releases run unchanged. `exports_long_test.ts` checks
+ * Checks that the example programs of earlier releases run unchanged. `manual_examples.ts` checks
  * the client's examples.
  */
-export function runsReleasedExamples(user: Installed): Promise<void> {
+export function runsReleasedExamples(user: Installed, suite: Suite): Promise<void> {
   return withDirectory(async (TMPDIR) => {
     const runsPage = async (old: string, page: string) =>
       assertPrint(user, await examplesOf(join(old, "docs", page)), TMPDIR);
-    await withRelease("e82594cd", (old) => runsPage(old, "simulation.md"));
-    await withRelease("650abf37", async (old) => {
-      await runsPage(old, "simulation.md");
-      await runsPage(old, "testing.md");
-      await runsFiles(user, old, TMPDIR);
-    });
-    for (const release of releasesFrom("56d213ac")) {
-      await withRelease(release, (old) => runsManual(user, old, TMPDIR));
+    for (const release of shareOf(suite, releasesFrom("e82594cd"))) {
+      await withRelease(release, async (old) => {
+        if (releasesFrom("56d213ac").includes(release)) return await runsManual(user, old, TMPDIR);
+        await runsPage(old, "simulation.md");
+        // 0.2.0 had no other examples.
+        if (release === "e82594cd") return;
+        await runsPage(old, "testing.md");
+        await runsFiles(user, old, TMPDIR);
+      });
     }
   });
 }

@@ -1,48 +1,8 @@
-/**
- * The simulator delivers messages as objects, bypassing the wire format and its validation. So this
- * test passes samples of what each release's replicas send and store through both. `MESSAGE_SEEDS`
- * sets how many seeds are sampled.
- */
+/** Tests the messages of this version, and of the oldest and the newest release. */
 import assert from "node:assert/strict";
-import { join } from "node:path";
-import { isObject, validate } from "../../nodes/codec/guards.ts";
-import { parseMessage } from "../../nodes/rpc/attachments.ts";
-import { readReply } from "../../nodes/rpc/client.ts";
-import { STORED_MEMBERSHIP } from "../../nodes/rpc/membership_guards.ts";
-import { validateParams } from "../../nodes/rpc/message_guards.ts";
-import { RpcWriter } from "../../nodes/rpc/messages.ts";
+import { isObject } from "../../nodes/codec/guards.ts";
 import { PROJECT } from "../support/sources.ts";
-import { RELEASES, withRelease } from "./released.ts";
-
-const SEEDS = Deno.env.get("MESSAGE_SEEDS") ?? "20";
-const writer = new RpcWriter(null);
-
-/**
- * For each kind of sample, a function that returns what the receiver decodes, or a string that says
- * why it is rejected.
- */
-const RECEIVE = {
-  requests(request) {
-    const { method, params } = parseMessage(writer.request(1, request));
-    return validateParams(method, params) ?? { method, ...params };
-  },
-  replies(reply) {
-    const { answer } = readReply(writer.reply("1", reply));
-    return answer.reason ?? answer.reply;
-  },
-  documents: (document) => validate(STORED_MEMBERSHIP, document, "it") ?? document,
-};
-
-async function samplesOf(cwd) {
-  const program = join(PROJECT, "tests", "released", "sample_messages.ts");
-  const args = ["run", "-A", "--quiet", "--config=deno.json", program, SEEDS];
-  const command = new Deno.Command(Deno.execPath(), { args, cwd, stderr: "inherit" });
-  const samples = JSON.parse(new TextDecoder().decode((await command.output()).stdout));
-  return Object.entries(RECEIVE).flatMap(([kind, receive]) => {
-    assert.ok(samples[kind].length >= 10, `only ${samples[kind].length} ${kind}`);
-    return samples[kind].map((sample) => ({ sample, receive }));
-  });
-}
+import { samplesOf, testMessages } from "./message_checks.ts";
 
 function withLaterFields(sample) {
   return JSON.parse(
@@ -51,15 +11,7 @@ function withLaterFields(sample) {
   );
 }
 
-// The first release is skipped: it has a different protocol, and cannot be upgraded node by node.
-for (const release of RELEASES.slice(1)) {
-  Deno.test(`what the replicas of ${release} send and store is accepted`, () =>
-    withRelease(release, async (project) => {
-      for (const { sample, receive } of await samplesOf(project)) {
-        assert.deepEqual(receive(sample), sample);
-      }
-    }));
-}
+testMessages("long");
 
 Deno.test("what replicas send and store arrives whole, also with fields that are unknown", async () => {
   for (const { sample, receive } of await samplesOf(PROJECT)) {

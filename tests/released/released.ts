@@ -19,6 +19,19 @@ export const LATEST = RELEASES.at(-1) as Release;
 /** Returns the release `first` and all later ones. */
 export const releasesFrom = (first: Release): Release[] => RELEASES.slice(RELEASES.indexOf(first));
 
+/** The tasks `test:long` and `test:release`, which divide the releases between them. */
+export type Suite = "long" | "release";
+
+/**
+ * Returns the suite's share of the releases that a test applies to, which are given oldest first.
+ * `test:long` takes the oldest, which differs most from this version, and the newest, which offers
+ * most. `test:release` takes those between. So a new release does not make `test:long` longer.
+ */
+export function shareOf(suite: Suite, releases: readonly Release[]): Release[] {
+  const suiteAt = (i: number): Suite => i === 0 || i === releases.length - 1 ? "long" : "release";
+  return releases.filter((_, i) => suiteAt(i) === suite);
+}
+
 /**
  * Runs `work` with a temporary directory that holds the files of a release. `work` must not change
  * them. A program in that directory uses the release's own `deno.json` and `deno.lock`.

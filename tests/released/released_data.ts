@@ -10,11 +10,18 @@ import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
 import { openStorage } from "../../nodes/storage/open_storage.ts";
 import { withDirectory } from "../support/live_cluster.ts";
-import type { Release } from "./released.ts";
+import { type Release, releasesFrom, shareOf, type Suite } from "./released.ts";
 import { PROJECT } from "../support/sources.ts";
 
 /** Maps each key to its values in base64, and to the context that a client got with them. */
 export type Written = Readonly<Record<string, { values: string[]; context: string }>>;
+
+/** The releases of each store format, so that `test:long` opens stores of every format. */
+const BY_FORMAT: readonly Release[][] = [["036b341"], releasesFrom("04a3087")];
+
+/** Returns the releases whose stores the suite opens. */
+export const storesOf = (suite: Suite): Release[] =>
+  BY_FORMAT.flatMap((releases) => shareOf(suite, releases));
 
 /** Runs `work` with a temporary copy of one of the release's data directories. */
 export async function withReleasedData(

@@ -7,7 +7,8 @@ import { RECORDS, recordWork } from "../../tools/record_release_work.ts";
 import { madeOnce } from "../support/made_once.ts";
 import { PROJECT } from "../support/sources.ts";
 import { Checkout } from "../survey/checkout.ts";
-import { FIXTURES, releases } from "../survey/released_names.ts";
+import { FIXTURES } from "../survey/released_names.ts";
+import { type Release, RELEASES, shareOf, type Suite } from "./released.ts";
 
 /** Reads and parses a `.json` or `.json.br` file. */
 export function readJson(...parts: string[]) {
@@ -21,23 +22,42 @@ const UNRELEASED: readonly string[] = [];
 
 const thisVersion = () => madeOnce("saved", (dir) => recordWork(new Checkout(PROJECT, dir), dir));
 
-/**
- * Declares a test for each release that made `file`. If one of the recorder's programs makes that
- * file, the test also runs on this version's output, so that the program still works when the next
- * release needs it.
- */
-export function testEach(
-  file: string,
-  title: string,
-  test: (dir: string) => void | Promise<void>,
-): void {
-  const found = releases().filter((release) => existsSync(join(FIXTURES, release, file)));
+/** Returns the releases that made the fixture `file`, the oldest first. */
+export function releasesWith(file: string): Release[] {
+  const found = RELEASES.filter((release) => existsSync(join(FIXTURES, release, file)));
   assert.ok(found.length > 0 || UNRELEASED.includes(file), `no release has ${file}`);
-  for (const release of found) {
-    Deno.test(`${release}: ${title}`, () => test(join(FIXTURES, release)));
+  return found;
+}
+
+/** A test of the fixture `file`. It gets the directory with all the fixtures of one release. */
+interface FixtureTest {
+  readonly file: string;
+  readonly title: string;
+  readonly test: (dir: string) => void | Promise<void>;
+}
+
+/** Collects tests of fixtures, so that each suite can declare them for its own releases. */
+export class FixtureTests {
+  private readonly tests: FixtureTest[] = [];
+
+  add(file: string, title: string, test: FixtureTest["test"]): void {
+    this.tests.push({ file, title, test });
   }
-  if (file in RECORDS) {
-    Deno.test(`this version: ${title}`, async () => test(await thisVersion()));
+
+  /**
+   * Declares each test for the suite's share of the releases that made its file. If one of the
+   * recorder's programs makes that file, `test:long` also tests this version's output, so that the
+   * program still works when the next release needs it.
+   */
+  declare(suite: Suite): void {
+    for (const { file, title, test } of this.tests) {
+      for (const release of shareOf(suite, releasesWith(file))) {
+        Deno.test(`${release}: ${title}`, () => test(join(FIXTURES, release)));
+      }
+      if (suite === "long" && file in RECORDS) {
+        Deno.test(`this version: ${title}`, async () => test(await thisVersion()));
+      }
+    }
   }
 }
 

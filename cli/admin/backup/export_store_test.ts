@@ -1,8 +1,7 @@
-/** Tests `admin export --store` on the stores of each release, and on files that it must refuse. */
+/** Tests `admin export --store` on the stores of releases, and on files that it must refuse. */
 import { deepEqual, ok, rejects } from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import type { Version } from "../../../lib/dynamo/versions/versions.ts";
@@ -10,11 +9,10 @@ import { exists, outdatedFiles } from "../../../nodes/storage/disk/kv_file.ts";
 import { openStorage } from "../../../nodes/storage/open_storage.ts";
 import { withCluster, withDirectory } from "../../../tests/support/live_cluster.ts";
 import { until } from "../../../tests/support/until.ts";
-import { RELEASES } from "../../../tests/released/released.ts";
-import { withReleasedData } from "../../../tests/released/released_data.ts";
+import { storesOf } from "../../../tests/released/released_data.ts";
 import { put } from "../../../tests/support/rest_calls.ts";
 import { exportStore } from "./export_store.ts";
-import { ExportReader } from "./file_format.ts";
+import { exported, testReleasedStore } from "../../../tests/released/exported_store.ts";
 import { replacing } from "./members_under_test.ts";
 
 const VERSION: Version = {
@@ -24,43 +22,6 @@ const VERSION: Version = {
   clock: [],
   stampUs: 1e15,
 };
-
-function filesIn(directory: string): string[] {
-  return [...Deno.readDirSync(directory)].filter(({ isFile }) => isFile).map(({ name }) =>
-    `${name} ${createHash("sha256").update(Deno.readFileSync(join(directory, name))).digest("hex")}`
-  ).sort();
-}
-
-/** Exports the store, and checks that its directory is unchanged and that no copy is left. */
-async function exported(path: string, partial = false) {
-  const values = new Map<string, (string | null)[]>();
-  const reader = new ExportReader("the export");
-  let stderr = "";
-  await withDirectory(async (directory) => {
-    const { makeTempDir } = Deno;
-    using _temporary = replacing(Deno, "makeTempDir", () => makeTempDir({ dir: directory }));
-    using _signals = replacing(Deno, "addSignalListener", () => {});
-    using _stdout = replacing(Deno.stdout, "writeSync", ({ length }) => length);
-    using _stderr = replacing(Deno.stderr, "writeSync", (bytes) => {
-      stderr += new TextDecoder().decode(bytes);
-      return bytes.length;
-    });
-    const [out, before] = [join(directory, "out"), filesIn(dirname(path))];
-    await exportStore(path, { out, partial }).finally(() => {
-      deepEqual(filesIn(dirname(path)), before);
-      ok([...Deno.readDirSync(directory)].every(({ name }) => name === "out"));
-    });
-    for await (const lines of reader.records((await Deno.open(out)).readable)) {
-      for (const { record } of lines) {
-        values.set(
-          record.key,
-          record.siblings.map(({ value }) => value),
-        );
-      }
-    }
-  });
-  return { values, head: reader.head, end: reader.end, stderr };
-}
 
 /** Makes a closed store whose records are hints. Each value begins with its key. */
 async function makeStore(location: string, count: number): Promise<string[]> {
@@ -77,15 +38,7 @@ async function makeStore(location: string, count: number): Promise<string[]> {
   return keys;
 }
 
-for (const commit of RELEASES) {
-  Deno.test(`export --store: a file of release ${commit} gives all its keys`, () =>
-    withReleasedData(commit, "lone", async (directory, written) => {
-      const { values, head } = await exported(join(directory, "node.sqlite3"));
-      const expected = Object.entries(written)
-        .map(([key, { values }]) => [key, values.length === 0 ? [null] : values] as const);
-      deepEqual([values, head?.mode], [new Map(expected), "dvv"]);
-    }));
-}
+storesOf("long").forEach(testReleasedStore);
 
 Deno.test("export --store: a running node's file is refused, and a killed one's has its log", () =>
   withCluster({ nodes: 1, config: { n: 1, r: 1, w: 1 } }, async (cluster) => {

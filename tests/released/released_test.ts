@@ -1,0 +1,18 @@
+import assert from "node:assert/strict";
+import { releases } from "../survey/released_names.ts";
+import { LATEST, RELEASES, shareOf } from "./released.ts";
+import { storesOf } from "./released_data.ts";
+
+Deno.test("releases: every recorded release is listed, and every listed one is recorded", () => {
+  assert.deepEqual(releases(), RELEASES.toSorted());
+});
+
+Deno.test("releases: test:long takes the oldest and the newest, and test:release the rest", () => {
+  for (let count = 0; count <= RELEASES.length; count++) {
+    const some = RELEASES.slice(0, count);
+    assert.deepEqual(shareOf("long", some), count <= 2 ? some : [some[0], some.at(-1)]);
+    assert.deepEqual(shareOf("release", some), some.slice(1, -1));
+  }
+  assert.ok(storesOf("long").includes(LATEST));
+  assert.deepEqual([...storesOf("long"), ...storesOf("release")].toSorted(), RELEASES.toSorted());
+});
