@@ -14,7 +14,7 @@ export interface Counters {
   forwards: number;
   /** Read repairs that this node has begun, one for each stale replica. */
   readRepairs: number;
-  /** Calls of open conversations that the host reported as failed. Error replies do not count. */
+  /** Calls to peers that failed while they were still awaited. Error replies do not count. */
   callsFailed: number;
   /** Times that a get or put found a peer to be late, normally after `patienceMs`. */
   silences: number;
@@ -40,11 +40,11 @@ export interface Counters {
   reaped: number;
   /** Damaged records that were repaired, from other nodes' copies or from this node's cache. */
   recovered: number;
-  /** Ranges that this node has taken over, except those whose register it advanced itself. */
+  /** Ranges that this node has taken over, unless it published their new list of owners itself. */
   rangesTaken: number;
   /** Records that this node has fetched and merged, in transfers and in refills. */
   keysTaken: number;
-  /** New registers that this node has published as a register writer. */
+  /** New versions of a range's list of owners that this node has written and published. */
   rangesAdvanced: number;
   /**
    * Copies that this node, as a former owner or a stand-in, has begun to drop because every owner
@@ -71,7 +71,6 @@ export interface ReplicaStats {
   readonly recordsBusy: number;
   /** The number of hints that this node holds for each target. */
   readonly hints: Readonly<Record<string, number>>;
-  /** The failure detector's view of each peer. */
   readonly peers: Readonly<Record<string, PeerHealth>>;
   readonly antiEntropy: AntiEntropyState;
   /** Up to 100 keys that had at least `siblingsWarn` siblings after their last change here. */
@@ -108,7 +107,6 @@ export function newCounters(): Counters {
 
 const CROWDED_KEYS_MAX = 100;
 
-/** Remembers up to `CROWDED_KEYS_MAX` keys that have at least `from` siblings. */
 export class SiblingWatch {
   private readonly crowded = new Set<string>();
 

@@ -1,4 +1,7 @@
-/** Passes the effects of a step to the host, and assigns the ids that identify their outcomes. */
+/**
+ * Passes a replica's effects, such as calls and disk accesses, to the host that runs it, and
+ * assigns the ids that identify their outcomes. A *step* is the handling of one event.
+ */
 import type { MembershipDocument } from "./membership/membership_state.ts";
 import type { Position } from "./ring/position.ts";
 import type { DiskState } from "./types/boot.ts";
@@ -13,14 +16,14 @@ import type { HintChange, KeyPlace, StoredRecord } from "./types/records.ts";
 import { assert } from "./util/assert.ts";
 import { IdTable } from "./util/id_table.ts";
 
-/** The sink between steps. It throws, because a replica may cause effects only during a step. */
+/** The sink between events. It throws: a replica may cause effects only while it handles one. */
 const NOWHERE: EffectSink = {
   push: ({ kind }) => {
     throw new Error(`A replica asks for '${kind}' outside a step`);
   },
 };
 
-/** The part of a replica that asked for a disk access. `disk_handlers.ts` has its handlers. */
+/** The component that asked for a disk access. `disk_handlers.ts` routes the outcome to it. */
 export type DiskUser =
   | "records"
   | "registry"
@@ -36,32 +39,31 @@ export type DiskUser =
   | "disk-age";
 
 export class Outbox {
-  /** The time of the current step, or of the last step while none is running. */
+  /** The time at which the replica was given its latest event. */
   now: Micros = 0;
   private effects: EffectSink = NOWHERE;
   private lastId = 0;
   /** The sender of each unanswered request: a peer's id, or null for a client or an operator. */
   private readonly unanswered = new IdTable<NodeId | null>();
   /**
-   * The part that waits for each open scan or save. Accesses to single records are by far the most
-   * frequent and have no entry, so an unknown id is taken to belong to "records".
+   * The component that waits for each open disk scan or save. Accesses to single records are by far
+   * the most frequent and have no entry, so an unknown id is taken to belong to "records".
    */
   private readonly diskUsers = new IdTable<DiskUser>();
 
   constructor(private readonly sender: { readonly timeline: number } = { timeline: 0 }) {}
 
-  /** Makes all further ids greater than `id`. */
   startIdsAbove(id: number): void {
     this.lastId = id;
   }
 
-  /** Begins a step at `now`. Until `close` is called, all effects go to `effects`. */
+  /** Begins the handling of an event. Until `close` is called, all effects go to `effects`. */
   open(now: Micros, effects: EffectSink): void {
     this.now = now;
     this.effects = effects;
   }
 
-  /** Ends the step and forgets the host's sink, which a clone of the replica must not share. */
+  /** Forgets the host's sink for effects, which a clone of the replica must not share. */
   close(): void {
     this.effects = NOWHERE;
   }
@@ -76,7 +78,10 @@ export class Outbox {
     this.effects.concluded?.(progress());
   }
 
-  /** Returns a guard's verdict unchanged, and reports a refusal to the host (`types/guards.ts`). */
+  /**
+   * Returns `refuses` unchanged. If it is true, tells the host that the named safety check has
+   * refused something (`types/guards.ts`).
+   */
   guard(name: Guard, refuses: boolean): boolean {
     if (refuses) this.effects.guarded?.(name);
     return refuses;
@@ -128,7 +133,7 @@ export class Outbox {
     return id;
   }
 
-  /** Ends a disk access, and returns the part that waits for its outcome. */
+  /** Ends a disk access, and returns the component that waits for its outcome. */
   takeDiskUser(id: number): DiskUser {
     return this.diskUsers.take(id) ?? "records";
   }

@@ -1,5 +1,5 @@
 /**
- * Chooses the epoch of a range's next register.
+ * Chooses the next epoch (version number) of a range's register, its list of owners.
  *
  * A register writer may begin an epoch, tell few nodes or none, and then be removed or lose its
  * disk. The next writer does not know that register, but gossip may still spread it. So two writers
@@ -26,22 +26,23 @@ import type { NodeId } from "../types/ids.ts";
 import type { Membership } from "./membership.ts";
 
 /**
- * The gap in epochs that the successor of a removed register writer leaves. The protocol assumes,
- * but does not check, that a writer advances a range only a few times without its successor hearing
- * of it. A writer that is cut off cannot get far, because a live sender must first fence the range
- * in the present epoch.
+ * How many epochs (versions of a range's list of owners) are skipped when the node that writes the
+ * list was removed. The protocol assumes, but does not check, that a writer advances a range only a
+ * few times without its successor hearing of it. A writer that is cut off cannot get far, because a
+ * live sender must first fence the range in the present epoch.
  */
 const UNHEARD_MAX = 100;
 
 /**
- * The most epochs that a range may skip in one stride, to catch up with a neighbouring range. A
- * stride is shorter than the gap that the successor of a removed register writer leaves.
+ * The most that a range's epoch (the version of its list of owners) may rise in one stride, to
+ * catch up with a neighbouring range. This is less than the gap left after the list's writer is
+ * removed.
  */
 export const STRIDE_MAX = UNHEARD_MAX / 2;
 
 /**
- * Returns the epoch that the register writer `self` gives the range next. That is usually the
- * present epoch plus one. If removed owners precede `self` in the list of owners, the function
+ * Returns the epoch (version) that `self` gives the range's next list of owners. That is usually
+ * the present epoch plus one. If removed owners precede `self` in the list of owners, the function
  * instead adds `UNHEARD_MAX` for each of them, to the highest of the present epoch and their
  * `epochsFrom`. The result is never below the `epochsFrom` of `self`.
  */
@@ -62,9 +63,9 @@ export function nextEpoch(
 }
 
 /**
- * Returns the register with any removed owners at the front of its list moved to the end. Each
- * owner keeps its slot. Without this rotation, a register writer would skip epochs for the same
- * removed owner twice, and could collide with its own successor:
+ * Returns a range's register (its versioned list of owners) with any removed owners at the front
+ * moved to the end. Each owner keeps its slot. Without this rotation, a register writer would skip
+ * epochs for the same removed owner twice, and could collide with its own successor:
  *
  * 1. In epoch 1 the owners are n1, n2 and n3. n1 is removed, so n2 skips to epoch 101.
  * 2. n1 is still listed first, so n2's next register skips again, to epoch 201.
@@ -80,9 +81,10 @@ export function withWriterFirst(membership: Membership, register: RangeRegister)
 }
 
 /**
- * Returns `epochsFrom` for a node that may have begun epochs of which no other node has heard. The
- * result exceeds every known epoch and `epochsFrom` by the widest gap that {@link nextEpoch} leaves
- * (N times `UNHEARD_MAX`), plus another `UNHEARD_MAX`.
+ * Returns the lowest epoch (`epochsFrom`) that a node may give a range's list of owners, if it may
+ * have begun epochs of which no other node has heard. The result exceeds every known epoch and
+ * `epochsFrom` by the widest gap that {@link nextEpoch} leaves (N times `UNHEARD_MAX`), plus
+ * another `UNHEARD_MAX`.
  */
 export function epochsForNewLife(membership: Membership): number {
   const { ring } = membership;

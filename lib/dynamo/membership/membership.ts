@@ -28,7 +28,7 @@ import { plannedTokens } from "./planned_tokens.ts";
 
 const MEMBER_STATUSES: readonly MemberStatus[] = ["member", "leaving", "left", "removed"];
 
-/** A view's changes to the initial configuration, from its first merged entry or mark on. */
+/** How the membership differs from the initial configuration. Created when first needed. */
 interface Changed {
   readonly entries: Map<NodeId, MemberEntry>;
   /** The partitions whose planned owner has changed, by position. */
@@ -41,9 +41,9 @@ const UNCHANGED: MembershipState = { members: [], tokens: [], registers: [] };
 export class Membership {
   /** The ring, which says who owns each range now. The object is replaced, never modified. */
   ring: Ring;
-  /** A digest of the view without its era. It is empty while the view is the initial one. */
+  /** A digest of the members, tokens and ranges' owners. Empty while all are the initial ones. */
   digest = "";
-  /** The highest era that this node has adopted: see `repair/reaping.ts`. */
+  /** The cluster's counter for reaping tombstones, as this node has it: see `repair/reaping.ts`. */
   era = 0;
   restored: Restored | undefined;
   /** A digest of the members' entries and the planned tokens. Moving a range does not change it. */
@@ -57,9 +57,9 @@ export class Membership {
   peers: readonly NodeId[];
   private changed: Changed | null = null;
   private known: MembershipState = UNCHANGED;
-  /** The ranges that this node has fenced in their present epoch, durably or not. */
+  /** The ranges that this node has stopped serving until their next epoch, durably or not. */
   private fenced: ReadonlySet<number> = new Set();
-  /** The ranges that this node has copied as a receiver, but does not yet know that it owns. */
+  /** The ranges that this node has copied to take them over, but does not yet know that it owns. */
   private unsettled: ReadonlySet<number> = new Set();
 
   constructor(
@@ -76,12 +76,12 @@ export class Membership {
     for (const mark of remembered.marks) this.mark(mark);
   }
 
-  /** A digest of the view with its era. Two nodes have the same version if their views agree. */
+  /** A digest of the membership and the era. It is equal on two nodes that agree on both. */
   get version(): string {
     return this.era === 0 ? this.digest : `${this.digest}.${this.era}`;
   }
 
-  /** The era that began the last restore of all disks, or 0: see `recovery/timelines.ts`. */
+  /** Identifies the last restore of all disks by its era, or is 0: see `recovery/timelines.ts`. */
   get timeline(): number {
     return this.restored?.era ?? 0;
   }
@@ -94,14 +94,14 @@ export class Membership {
   /** True if members or tokens have changed, so that a range may have been planned to move. */
   get hadOtherPlans(): boolean {
     const { members, tokens } = this.known;
-    // The status is checked too, because an entry keeps `asInitial` after a leave or a removal.
+    // An initial member keeps the flag `asInitial` after a leave or a removal, so check its status.
     return tokens.length > 0 ||
       members.some((each) => !each.asInitial || each.memberStatus !== "member");
   }
 
   // Members ---------------------------------------------------------------------------------------
 
-  /** Returns the node's entry. An `asInitial` entry gets its address from the configuration. */
+  /** Returns a node's membership entry, with the configured address if the entry is `asInitial`. */
   entry(id: NodeId): MemberEntry | undefined {
     const told = this.told(id);
     if (told?.asInitial !== true) return told;
@@ -109,7 +109,7 @@ export class Membership {
     return { ...told, member: { ...told.member, url } };
   }
 
-  /** Returns the node's entry as peers exchange it. Its address may be that of an earlier start. */
+  /** Returns a node's membership entry as gossiped. Its address may be from an earlier start. */
   private told(id: NodeId): MemberEntry | undefined {
     const changed = this.changed?.entries.get(id);
     if (changed !== undefined) return changed;
@@ -182,7 +182,7 @@ export class Membership {
     return members.find(({ id }) => !holders.has(id));
   }
 
-  /** True if the tokens need no `amendment`, or if no member stays that could take a token. */
+  /** True if the tokens need no repair after concurrent changes, or no member stays to take one. */
   private judge(): boolean {
     if (this.ring.state.members.length === 0) return true;
     return this.orphans().length === 0 && this.emptyHanded === undefined;
@@ -199,7 +199,7 @@ export class Membership {
       initialIndexOf(this.initialConfig).tokens.get(position);
   }
 
-  /** True if this node has fenced the range, and so does not serve it in the present epoch. */
+  /** True if this node has stopped serving the range until its list of owners has a new version. */
   isFenced(range: number): boolean {
     return this.fenced.has(range);
   }
@@ -210,15 +210,13 @@ export class Membership {
 
   /**
    * True if this node may own the range without knowing it. The node has copied the range, and may
-   * have asked the register writer to make it an owner. Only a later epoch shows the outcome.
+   * have asked to be made an owner. Only the range's next list of owners shows the outcome.
    */
   mayOwnUnheard(range: number): boolean {
     return this.unsettled.has(range);
   }
 
-  /**
-   * True if the whole interval has the mark `filled`, which a receiver sets after its last copy.
-   */
+  /** True if this node has finished copying the whole interval, in order to take it over. */
   isFilled(interval: Interval): boolean {
     return this.changed?.ownership.segmentsIn(interval)
       .every((segment) => segment.filled === true) ?? false;
@@ -249,14 +247,13 @@ export class Membership {
     return isNews || isNewEra;
   }
 
-  /** Merges the members' entries, and returns which kinds of news they brought. */
   private mergeMembers({ entries }: Changed, members: readonly MemberEntry[]): News {
     const news = { members: false, plan: false };
     for (const entry of members) {
       const known = this.told(entry.member.id);
       const newer = known === undefined || isNewer(entry, known) ? entry : known;
-      // `epochsFrom` is merged as a maximum. Otherwise a concurrent change of the entry could win,
-      // and take back a bound on epochs that the node has already announced.
+      // `epochsFrom`, the lowest version that the node may give a range's list of owners, is merged
+      // as a maximum. Otherwise a concurrent change of the entry could lower an announced bound.
       const epochsFrom = Math.max(entry.epochsFrom ?? 1, known?.epochsFrom ?? 1);
       const next = epochsFrom === (newer.epochsFrom ?? 1) ? newer : { ...newer, epochsFrom };
       if (next === known) continue;
@@ -279,22 +276,23 @@ export class Membership {
   }
 
   /**
-   * Fences a range in memory. The fence is left out of saves until {@link mark} is called for it. A
-   * fence that is already being saved stays in the saves, because a receiver may rely on it.
+   * Stops serving a range, in memory only. This fence is left out of saves until {@link mark} is
+   * called for it. A fence that is already being saved stays in the saves, because a receiver may
+   * rely on it.
    */
   fence(mark: LocalMark): void {
     this.setMarks((ownership) => ownership.fence(mark));
   }
 
   /**
-   * Marks the parts of a range that still have the mark's epoch as fenced or filled. The caller
-   * must make the mark durable before any node relies on it.
+   * Marks a range as fenced (not served here) or filled (copied here), in the parts that still have
+   * the mark's epoch. The caller must make the mark durable before any node relies on it.
    */
   mark(mark: LocalMark): void {
     this.setMarks((ownership) => ownership.mark(mark));
   }
 
-  /** Drops all `filled` marks when a refill begins: they describe an earlier state of the disk. */
+  /** Forgets which incoming ranges were fully copied, since a disk being refilled may lack them. */
   forgetFilled(): void {
     if (this.changed !== null) this.setMarks((ownership) => ownership.tidy(() => true));
   }
@@ -316,7 +314,7 @@ export class Membership {
     );
   }
 
-  /** Creates an empty set of changes, with a register in epoch 1 for each initial range. */
+  /** Creates an empty set of changes, in which each range has its initial owners, in epoch 1. */
   private begin(): Changed {
     const { ring } = this;
     const segments = Array.from(ring.ranges, (range) => ({
@@ -404,7 +402,7 @@ export function isNewer(entry: MemberEntry, known: MemberEntry): boolean {
   return (compareEntries(entry, known) || compareText(textOf(known), textOf(entry))) > 0;
 }
 
-/** Compares entries as {@link isNewer} does, without its tie-break. Tied entries share a status. */
+/** Orders two membership entries of a node like {@link isNewer}. Tied entries share a status. */
 export function compareEntries(entry: MemberEntry, known: MemberEntry): number {
   return (entry.removedData?.length ?? 0) - (known.removedData?.length ?? 0) ||
     entry.version - known.version ||
@@ -412,8 +410,8 @@ export function compareEntries(entry: MemberEntry, known: MemberEntry): number {
 }
 
 /**
- * True if `token` wins over `known`: by a higher epoch, or else by a lower id of its owner. A token
- * of epoch 1 never wins, because every node has those tokens from its configuration.
+ * True if `token` wins over `known`: by a higher `epoch` (the token's version), or else by a lower
+ * id of its owner. Epoch 1 never wins, because every node has those tokens from its configuration.
  */
 export function isNewerToken(token: Token, known: Token): boolean {
   const order = token.epoch - known.epoch || compareText(known.owner, token.owner);

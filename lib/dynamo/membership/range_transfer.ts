@@ -26,7 +26,7 @@ import type { PeerReply } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 
-/** The phases that may follow each phase. Only a transfer without a live sender skips the fence. */
+/** The phases that may follow each phase of a transfer. `fencing` needs a live sender. */
 const NEXT_PHASES: Readonly<Record<TransferPhase, readonly TransferPhase[]>> = {
   reading: ["copying"],
   copying: ["fencing", "saving"],
@@ -62,27 +62,26 @@ export class RangeTransfer {
   hasFailed = false;
   /** The number of records that the transfer has fetched and stored so far. */
   keys = 0;
-  /** True if the range has a sender that was not removed. That sender is then the only source. */
+  /** True if the owner that gives the range up was not removed. Only that owner is then copied. */
   readonly isSenderAlive: boolean;
-  /** The nodes that have yet to be copied from in this phase, with the current source first. */
+  /** The nodes from which the range has yet to be copied in this phase, the current one first. */
   sources: NodeId[];
   /**
-   * True once the transfer has copied all keys from a source on which the range was complete. The
-   * range then becomes complete on this disk too. The phase `closing` resets the flag, so with a
-   * live sender only the copy after the fence counts.
+   * True once the transfer has copied all keys from a node on which the range was complete: that
+   * node had it since the founding, or from a complete copy. The range then becomes complete here
+   * too. `closing` resets the flag, so with a live sender only the final copy counts.
    */
   hasCompleteSource = false;
-  /**
-   * The missing disks that the sources have reported. They count towards a doubt about the range.
-   */
+  /** Disks that the copied nodes report as missing. If too many are, writes may have been lost. */
   readonly missing: MissingDisk[] = [];
   /**
-   * The boot number with which the current source has listed its keys. Further listings and fetches
-   * carry it, and a source that has restarted refuses them. Otherwise a transfer could take its
-   * keys from one disk and their records from an emptier one. `onSourceDone` clears the number.
+   * The random boot number of the node being copied, as of when it listed its keys. Further
+   * listings and fetches carry it, and a source that has restarted refuses them. Otherwise a
+   * transfer could take its keys from one disk and their records from an emptier one.
+   * `onSourceDone` clears the number.
    */
   sameLife: { readonly listedBy?: number } = {};
-  /** True if any page of the current source has said that the range was never complete there. */
+  /** True if the node being copied has said that its disk never got the range's complete data. */
   private isSourceIncomplete = false;
 
   constructor(
@@ -90,13 +89,13 @@ export class RangeTransfer {
     readonly start: Position,
     readonly end: Position,
     readonly epoch: number,
-    /** The range's number when the transfer began. Ranges may have been renumbered since. */
+    /** The range's index in the ring when the transfer began. The index may have changed since. */
     readonly range: number,
-    /** The owner that gives the range up; null if none does, and in a recovery copy. */
+    /** The owner that gives the range up; null if none does, as when an owner copies it again. */
     readonly sender: NodeId | null,
     sources: readonly NodeId[],
     readonly startedAt: Micros,
-    /** The source of a recovery copy; null in a transfer that moves the range. */
+    /** The peer from which this node recovers a range that it owns; null if the range is moving. */
     readonly mergedFrom: NodeId | null = null,
   ) {
     this.sources = [...sources];
@@ -128,7 +127,7 @@ export class RangeTransfer {
       left,
     );
     // The sender may have taken writes since the first copy, and then lost its disk. So only the
-    // copy after the fence can show that the range is complete.
+    // copy made after the sender stopped serving can show that the range's data is complete.
     if (phase === "closing") this.hasCompleteSource = false;
     this.current = phase;
   }
@@ -155,9 +154,9 @@ export class RangeTransfer {
   onPage(
     { keys, next, incomplete, bootNumber, missing = [] }: PeerReply & { status: "keys" },
   ): void {
-    // The missing disks are taken from a source's first page of keys. A source that finishes its
-    // own refill between two pages stops reporting them, but it listed its first page before it had
-    // all its data.
+    // Reports of missing disks are taken from a node's first page of keys. A node that finishes
+    // refilling its own disk between two pages stops reporting them, but it listed its first page
+    // before it had all its data.
     if (this.after === null) this.missing.push(...missing);
     this.isSourceIncomplete ||= incomplete === true;
     if (bootNumber !== undefined) this.sameLife = { listedBy: bootNumber };
@@ -167,7 +166,6 @@ export class RangeTransfer {
     }
   }
 
-  /** Moves on to the next source, after all keys of the current source have been fetched. */
   onSourceDone(): void {
     this.sources.shift();
     this.sameLife = {};

@@ -1,7 +1,7 @@
 /**
- * Remembers the actors of records that this node has removed from its disk. A stand-in removes a
- * record after each handoff. If it drew a new actor for each later write of the key, the key's
- * clock would grow every time.
+ * Remembers the actors (this node's names in vector clocks) of records that this node has removed
+ * from its disk. A stand-in removes a record after each handoff. If it drew a new actor for each
+ * later write of the key, the key's clock would grow every time.
  *
  * Without the record, the actor's next dot follows from the client's context alone. So an actor is
  * reused only if that context covers all of the actor's earlier writes. Otherwise the write could
@@ -13,7 +13,6 @@ import { type CausalContext, highestCounterIn, type Siblings } from "../versions
 
 interface Former {
   readonly actor: Actor;
-  /** The counter of the actor's last write of the key. */
   readonly counter: number;
 }
 
@@ -23,7 +22,7 @@ export class FormerActors {
   /** With more than `keysMax` keys, the key whose record was removed first is forgotten. */
   constructor(private readonly keysMax: number, private readonly out: Guarding) {}
 
-  /** Remembers the actor and its highest counter when a record with these siblings is removed. */
+  /** Remembers this node's entry in the clock of a record that is being removed from the disk. */
   note(key: string, siblings: Siblings, actor: Actor | undefined): void {
     this.byKey.delete(key);
     if (actor === undefined) return;
@@ -36,8 +35,8 @@ export class FormerActors {
   }
 
   /**
-   * Returns the key's former actor if `context` covers all of its writes, and otherwise undefined.
-   * The actor is forgotten in both cases, so that at most one new record gets it.
+   * Returns the actor under which this node wrote the key's removed record, if `context` covers all
+   * of those writes. The actor is forgotten either way, so that at most one new record gets it.
    */
   take(key: string, context: CausalContext | null): Actor | undefined {
     const former = this.byKey.get(key);

@@ -21,18 +21,18 @@ import type { Guarding } from "../types/guards.ts";
 import type { NodeId } from "../types/ids.ts";
 import { type Life, type LifeStatus, type PeerLife, UNKNOWN_DIRECTORY } from "../types/life.ts";
 
-/** What a life that a peer remembers of a node says about the disk that the node has started on. */
+/** What a peer's memory of a node's last run says about the disk that the node has started on. */
 type Verdict =
-  /** The disk is older than the life that the peer remembers. */
+  /** The disk is an old copy: the peer remembers a later start or change of the node. */
   | "older"
-  /** The peer remembers this directory, and no start or change that the disk lacks. */
+  /** The peer remembers the node on this data directory, and nothing that the disk lacks. */
   | "same"
-  /** The peer remembers the node's present boot, which says nothing about earlier boots. */
+  /** The peer remembers the node's present run, which cannot show whether the disk is a backup. */
   | "current"
-  /** The peer remembers an earlier directory of the node, which says nothing about this disk. */
+  /** The peer remembers an earlier data directory of the node, which says nothing of this one. */
   | "unrelated";
 
-/** Compares a life that a peer remembers of this node with the disk that the node started on. */
+/** Compares what a peer remembers of this node with the disk that the node started on. */
 export function verdictOf(remembered: Life, boot: Boot): Verdict {
   const { dataId, bootNumber, writes, previous } = boot;
   const isSameDirectory = remembered.dataId === dataId;
@@ -43,28 +43,29 @@ export function verdictOf(remembered: Life, boot: Boot): Verdict {
   if (previous === undefined) return isSameDirectory ? "older" : "unrelated";
   const isPrevious = isSameDirectory && remembered.bootNumber === previous.bootNumber;
   if (isPrevious) return "same";
-  // The remembered start is neither the present one nor the disk's previous one. Unless it came
-  // before the previous one, the node has run without this disk, on a copy or another directory.
+  // The start that the peer remembers is neither the present one nor the disk's previous one.
+  // Unless it came before the previous one, the node has run without this disk, on a copy or
+  // another directory.
   if (remembered.incarnation >= previous.incarnation) return "older";
   return isSameDirectory ? "same" : "unrelated";
 }
 
 /**
- * True if `life` is later than `known`, by incarnation and then by count of changes. If `known` has
- * incarnation 0, it is a placeholder that cannot be ordered (`lifeOfDirectory`), and a life of any
- * other directory counts as later.
+ * True if `life` describes a later state of a node's disk than `known`, by incarnation and then by
+ * count of changes. If `known` has incarnation 0, it is a placeholder that cannot be ordered
+ * (`lifeOfDirectory`), and a life of any other directory counts as later.
  */
 export function isLater(life: Life, known: Life): boolean {
   const order = life.incarnation - known.incarnation || life.writes - known.writes;
   return order > 0 || (known.incarnation === 0 && life.dataId !== known.dataId);
 }
 
-/** Returns a placeholder for the last life of a directory of which at most the id is known. */
+/** Returns a placeholder for the state of a data directory of which at most the id is known. */
 export function lifeOfDirectory(dataId = UNKNOWN_DIRECTORY): Life {
   return { dataId, incarnation: 0, bootNumber: 0, writes: 0 };
 }
 
-/** Returns the last disk of each removed node among `nodes`, with a placeholder for its life. */
+/** Returns the last data directory of each removed node among `nodes`, with all counters at 0. */
 export function removedDisks(membership: Membership, nodes: readonly NodeId[]): PeerLife[] {
   return nodes.filter((id) => membership.isGone(id))
     .map((id) => ({ id, ...lifeOfDirectory(membership.entry(id)?.removedData?.at(-1)) }));
@@ -92,8 +93,8 @@ export const STARTS_UNHEARD_MAX = 100;
 const WITNESSES_MAX = 16;
 
 /**
- * Returns the peers to which a node reports its life if gossip is off: up to {@link WITNESSES_MAX}
- * peers that follow the node in the order of ids, wrapping around.
+ * Returns the peers to which a node reports the state of its disk if gossip is off: up to
+ * {@link WITNESSES_MAX} peers that follow the node in the order of ids, wrapping around.
  */
 export function witnessesOf(
   { peers, self }: { readonly peers: readonly NodeId[]; readonly self: NodeId },
@@ -103,21 +104,17 @@ export function witnessesOf(
   return [...sorted.slice(place + 1), ...sorted.slice(0, place)].slice(0, WITNESSES_MAX);
 }
 
-/** A peer's life that `PeerLives` updates in place as heartbeats arrive. Callers get copies. */
+/** A peer's disk state, which `PeerLives` updates in place on heartbeats. Callers get copies. */
 type KeptLife = { -readonly [Name in keyof Life]: Life[Name] };
 
-/** The last known life of each peer. The lives are saved with the membership document. */
+/** Remembers each peer's last known start and count of changes. Saved with the membership. */
 export class PeerLives {
   private readonly lives = new Map<NodeId, KeptLife>();
-  /** Each peer's life before the one in `lives`, for {@link toTell}. Kept only in memory. */
+  /** What was known of each peer before its last start, for {@link toTell}. Only in memory. */
   private readonly earlier = new Map<NodeId, Life>();
-  /**
-   * True if a peer's new start or higher incarnation is unsaved. Such a change is saved at once.
-   */
+  /** True if this node has yet to save a peer's restart or higher incarnation. It saves at once. */
   isChanged = false;
-  /**
-   * True if a peer's higher count of changes is unsaved. The count can wait for a periodic save.
-   */
+  /** True if a peer's higher count of disk changes is unsaved. It can wait for a periodic save. */
   isBehind = false;
 
   constructor(private readonly out: Guarding, remembered: readonly PeerLife[] = []) {
@@ -130,9 +127,9 @@ export class PeerLives {
   }
 
   /**
-   * Returns the life to report to node `id`, whose boot check asks what is remembered of it. Gossip
-   * may have brought that node's present life before the check arrived. The present life cannot
-   * expose a backup, so the life before it is returned instead, if known.
+   * Returns what to tell the restarted node `id`, which asks what is remembered of its disk. Gossip
+   * may have brought news of that node's present run before the question arrived. Such news cannot
+   * expose a backup, so the run before it is reported instead, if known.
    */
   toTell(id: NodeId, { bootNumber }: Life): Life | null {
     const last = this.of(id);
@@ -140,7 +137,8 @@ export class PeerLives {
   }
 
   /**
-   * Records a life that a peer has reported, and returns true if it is recorded as a new start.
+   * Records a peer's report of its start and its disk (a life), and returns true if it is recorded
+   * as a new start.
    *
    * A new start is ignored unless its incarnation is higher than the known one. It is also ignored
    * while its status is `unconfirmed`, for two reasons. The peer's disk may be a backup, and the
@@ -173,7 +171,7 @@ export class PeerLives {
     }
   }
 
-  /** Returns the known lives of `nodes` for a save, and clears `isChanged` and `isBehind`. */
+  /** Returns what is known of the disks of `nodes`, to be saved, and clears both dirty flags. */
   listToSave(nodes: readonly NodeId[]): PeerLife[] {
     this.isChanged = this.isBehind = false;
     return nodes.filter((id) => this.lives.has(id)).map((id) => {

@@ -20,7 +20,7 @@ import type { NodeId } from "../types/ids.ts";
 
 export class LostFences {
   /**
-   * What has become of this node's fences since its start.
+   * What has become of this node's fences (its promises to stop serving a range) since its start.
    *
    * - `kept`: no loss of fences is known.
    * - `not-needed`: the disk was replaced or rolled back, but no move is known to have been
@@ -31,7 +31,10 @@ export class LostFences {
 
   constructor(private readonly node: NodeContext) {}
 
-  /** Fences all owned ranges if a move was ever planned. Call this once the membership is known. */
+  /**
+   * Stops serving each owned range until its next epoch, if a move was ever planned: the lost disk
+   * may have held a promise to do so. Call this once the membership is known.
+   */
   setAgain(): void {
     const { membership, ring, self } = this.node;
     this.fences = this.node.out.guard("fences-lost", membership.hadOtherPlans)
@@ -40,7 +43,7 @@ export class LostFences {
     if (this.fences === "set") { for (const range of ring.rangesOf(self)) this.fence(range); }
   }
 
-  /** Fences each owned range of the new ring for which this node may have lost a fence. */
+  /** Stops serving each owned range for which a lost disk may have held a promise to stop. */
   onRing(before: Ring, after: Ring): void {
     const { recovery: { holdings, rollCall }, self } = this.node;
     const mayLackFences = this.fences !== "kept" && rollCall.state !== "closed";
@@ -50,8 +53,8 @@ export class LostFences {
       const mayBeFenced = before.partsOf(after.range(range)).some(({ start }) => {
         const former = before.rangeAt(start);
         const [owners, epoch] = [before.primaries(former), after.epochOf(range)];
-        // If this node got the range without a transfer, it may have owned and fenced the range on
-        // an earlier disk.
+        // If this node got the range without a transfer, it may have owned the range on an earlier
+        // disk, and promised there to stop serving it.
         if (!owners.includes(self) && holdings.isFilling(after.range(range).start)) return true;
         return mayLackFences && before.epochOf(former) !== epoch &&
           !this.isNew(epoch, owners[0] as NodeId);
@@ -60,7 +63,7 @@ export class LostFences {
     }
   }
 
-  /** True if `registerWriter` has certainly begun `epoch` after this node's start. */
+  /** True if version `epoch` of a range's owners was certainly written after this node's start. */
   private isNew(epoch: number, registerWriter: NodeId): boolean {
     const { membership, recovery, self } = this.node;
     if (registerWriter !== self) return recovery.rollCall.hasHeard(registerWriter);

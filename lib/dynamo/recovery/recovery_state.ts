@@ -8,9 +8,9 @@ import { servingOf } from "./trust.ts";
 /**
  * Returns the state of the node's recovery for `/status`. The status is `settled` when:
  *
- * - The disk is confirmed or refilled, and is trusted for all its ranges.
- * - No doubt waits for the disk's records.
- * - After a refill, new epochs have lifted the node's fences, or ranges are moving anyway.
+ * - The disk is confirmed as the node's latest or was refilled, and is trusted for all its ranges.
+ * - The disk is not listed as missing in an open doubt about lost writes.
+ * - After a refill, the node has no range that it has stopped serving, or ranges are moving anyway.
  *
  * A settled node may still be copying ranges after a removal, or copying a lost range.
  */

@@ -35,10 +35,11 @@ import type { Timelines } from "./timelines.ts";
 import type { TrustEvent } from "./trust.ts";
 
 /**
- * The minimum distance between the snapshots' eras and a restore's era, in case the clock is wrong.
- * Normally the restore's era is the time in microseconds, which grows faster than eras do. A fixed
- * step alone would give two restores of the same snapshots the same era, and so the same timeline.
- * Disks of the first restore would then be accepted in the second.
+ * The least amount by which a restore from snapshots raises the era (the cluster's counter for
+ * reaping tombstones), in case the clock is wrong. Normally the restore's era is the time in
+ * microseconds, which grows faster than eras do. A fixed step alone would give two restores of the
+ * same snapshots the same era, and so the same timeline. Disks of the first restore would then be
+ * accepted in the second.
  */
 const ERAS_SKIPPED_MIN = 1_000_000;
 
@@ -65,7 +66,7 @@ export class Restore {
    * not started with that name; null if there was none.
    */
   missed: string | null = null;
-  /** The members whose last answer came from a disk on the other side of an earlier restore. */
+  /** The members whose last answer came from a disk with a different history of restores. */
   readonly otherSide = new Set<NodeId>();
   private readonly asked = new Set<NodeId>();
   /** The last answer of each member that takes part in the restore. */
@@ -106,8 +107,8 @@ export class Restore {
     const { self, dataId } = boot;
     const { digest, state: known } = registry.durable;
     const waits = recovery.restoring === asked.name;
-    // The caller may have taken its era in a restore that was given up midway and followed by
-    // another. Answering `serves` shows the caller the later timeline, so that it stops waiting.
+    // The caller may be stuck in a restore that was given up midway and followed by another.
+    // Answering `serves` shows the caller the later restore, so that it stops waiting.
     const isOvertaken = hasName(asked.state, asked.name) &&
       timelineOf(asked.state) < timelineOf(known);
     const serves = recovery.suspicion === null && (hasName(known, asked.name) || isOvertaken);
@@ -123,7 +124,7 @@ export class Restore {
     if (waits && fits && membership.isActive(from)) registry.learn(asked.state);
   }
 
-  /** Handles a peer's reply to a `restore.check`. `reply` is null if the call has failed. */
+  /** `reply` is the peer's answer to a `restore.check`, or null if the call has failed. */
   onReply({ id, peer, version }: RestoreCheck, reply: PeerReply | null): void {
     const { conversations, liveness, membership, recovery: { restoring }, registry } = this.node;
     conversations.end(id);
@@ -146,8 +147,8 @@ export class Restore {
   }
 
   /**
-   * True if a peer's answer can belong to the restore `name`. Snapshots of different timelines have
-   * another restore between them, so they are not one backup.
+   * True if a peer's answer can belong to the restore `name`. Each restore begins a timeline, so
+   * snapshots of different timelines have another restore between them, and are not one backup.
    *
    * A peer that serves fits unless it is on an earlier timeline than this node. Any other peer must
    * be on this node's timeline, unless either disk is empty or has already taken this restore's
@@ -166,7 +167,7 @@ export class Restore {
   private advance(name: string): void {
     const { boot: { dataId }, hasEmptyDisk, isMember, membership, peers, registry } = this.node;
     const { disk } = this.driver;
-    // A snapshot that has taken the restore's era is saved as `recovering` before the restore goes
+    // A snapshot that has committed to the restore is saved as `recovering` before the restore goes
     // on. So even after a crash, the disk is not trusted until it has been refilled.
     if (hasName(membership, name)) {
       this.driver.on({ kind: "joined-restore", dataId });
@@ -175,8 +176,9 @@ export class Restore {
     const serving = [...this.answers.values()].find(({ stage }) => stage === "serves");
     if (serving !== undefined) return this.end(timelineOf(serving.state));
     const answers = peers.flatMap((peer) => this.answers.get(peer) ?? []);
-    // All views of the membership must be equal before an era is taken. Then all nodes wait for the
-    // same members, and no node still accepts answers from a member that another has removed.
+    // All views of the membership must be equal before a node commits to the restore. Then all
+    // nodes wait for the same members, and no node still accepts answers from a member that another
+    // has removed.
     const agreeing = answers.filter(({ askedWith, stage, digest }) =>
       askedWith === membership.version && (stage === "empty" || digest === membership.digest)
     );
@@ -204,9 +206,9 @@ export class Restore {
   }
 
   /**
-   * Stores the restore's era, and marks the disks that take part as back in any doubt. Also forgets
-   * the peers' lives: if n2's snapshot is later than n1's, n2 remembers changes that n1's snapshot
-   * lacks, and n1's disk would count as missing.
+   * Commits this disk to the restore by storing the restore's era. The disks that take part stop
+   * counting as missing. Also forgets what it knew of the peers' disks: if n2's snapshot is later
+   * than n1's, n2 remembers changes that n1's snapshot lacks, and n1's disk would count as missing.
    *
    * The time at which each disk last ran is stored with the era. No step of the restore depends on
    * these times: they let an operator see whether the snapshots were one backup.
@@ -223,7 +225,7 @@ export class Restore {
     registry.save();
   }
 
-  /** The disks of all members, as stored with the restore's era. Valid once all have answered. */
+  /** The members' disks, for the record of the restore. Valid once all members have answered. */
   private get disks(): RestoredDisk[] {
     const { boot, peers, self } = this.node;
     return [self, ...peers].toSorted().map((id) => {
@@ -234,8 +236,9 @@ export class Restore {
   }
 
   /**
-   * Ends the wait for the restore, and starts the node's usual recovery. `timeline` is that of a
-   * member that already serves, if any. A disk with data from before that timeline is abandoned.
+   * Ends the wait for the restore, and starts the node's usual recovery. If a member already
+   * serves, `timeline` names its last restore. A disk with data that missed that restore is
+   * abandoned.
    */
   private end(timeline = 0): void {
     const { recovery, registry } = this.node;

@@ -25,8 +25,8 @@ export class Timelines {
   ) {}
 
   /**
-   * Checks the timeline of a peer's request, and returns true if the request may be served as
-   * usual. If the result is false, this method has already answered the request.
+   * Checks that a peer and this node are on the same side of every restore, and returns true if the
+   * peer's request may be served as usual. Otherwise this method has already answered the request.
    */
   admit(id: number, from: NodeId, request: PeerRequest): boolean {
     const { membership, out, recovery, removal, self } = this.node;
@@ -45,7 +45,7 @@ export class Timelines {
     return false;
   }
 
-  /** Returns what this node may use of a peer's reply, given its timeline; null to ignore it. */
+  /** Filters a reply if a restore separates the peer from this node. Returns null to ignore it. */
   screen(from: NodeId, reply: PeerReply): PeerReply | null {
     if (!namesTimeline(reply)) return reply;
     const { membership, recovery, self } = this.node;
@@ -57,10 +57,10 @@ export class Timelines {
     }
     if (reply.status !== "boot") return null;
     if (timeline > membership.timeline) return reply;
-    // This node must learn nothing from a peer on an earlier timeline. But dropping the peer's
+    // This node must learn nothing from a peer that has missed a restore. But dropping the peer's
     // answer could cause a deadlock: this node would wait for that answer, and the peer would wait
-    // for a settled owner before it sets its disk aside. So the answer is replaced with that of an
-    // empty disk, which the peer is about to get.
+    // for an owner with a complete disk before it sets its disk aside. So the answer is replaced
+    // with that of an empty disk, which the peer is about to get.
     return {
       status: "boot",
       remembered: null,
@@ -78,8 +78,8 @@ export class Timelines {
   }
 
   /**
-   * Abandons this disk if it is not empty and a peer's timeline began after the disk's era. Has no
-   * effect while the node waits for a restore.
+   * Abandons this disk if it is not empty and has missed the restore from snapshots that `timeline`
+   * names. Has no effect while the node waits for a restore.
    */
   judge(timeline: number): void {
     const { hasEmptyDisk, membership, out, self } = this.node;

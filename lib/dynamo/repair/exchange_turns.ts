@@ -16,12 +16,12 @@ export class ExchangeTurns {
     return this.returned() ?? this.inTurn(this.comparable(this.node.peers));
   }
 
-  /** Returns a peer that shares a range, and has priority because it has come back up. */
+  /** Returns a peer that shares a range, and is first in line for anti-entropy after being down. */
   returned(): NodeId | undefined {
     return this.comparable([...this.node.liveness.returned].toSorted())[0];
   }
 
-  /** Notes that an exchange over all shared ranges has begun, which ends the peer's priority. */
+  /** Notes that anti-entropy over all shared ranges has begun, so the peer no longer goes first. */
   onBegun(peer: NodeId): void {
     this.node.liveness.returned.delete(peer);
   }

@@ -23,8 +23,8 @@ import { sameSiblings, type Siblings } from "../versions/versions.ts";
 interface Watched {
   readonly round: string;
   /**
-   * The key's tombstone, once the ask step of reaping has read it. Stays empty if the key has a
-   * value, or if this node does not own the key.
+   * The key's tombstone, once it has been read for reaping. Stays empty if the key has a value, or
+   * if this node does not own the key.
    */
   readonly tombstone: Siblings;
   state: "watched" | "marked" | "dropped";
@@ -46,15 +46,14 @@ const NOTHING: Siblings = [];
 export class TombstoneWatch {
   private readonly keys = new Map<string, Watched>();
   private readonly rounds = new Map<string, Round>();
-  /** The total number of keys in `rounds`, including keys whose watch has ended since. */
+  /** The number of keys in all remembered rounds of reaping, even keys that have changed since. */
   private asked = 0;
 
-  /** `trees` is null if anti-entropy is off. At most `watchedMax` keys are watched at once. */
+  /** `trees` is null if anti-entropy is off. `watchedMax` limits the keys being reaped at once. */
   constructor(private readonly trees: Trees | null, private readonly watchedMax: number) {}
 
   // What is asked ---------------------------------------------------------------------------------
 
-  /** True if the given number of further keys can be watched without exceeding `watchedMax`. */
   hasRoom(keys: number): boolean {
     return this.asked + keys <= this.watchedMax;
   }
@@ -78,27 +77,27 @@ export class TombstoneWatch {
     }
   }
 
-  /** Remembers the tombstone that was read for a watched key, so that it can be marked later. */
+  /** Remembers the tombstone that was read for a key being reaped, for {@link mark}. */
   noteTombstone(round: string, key: string, tombstone: Siblings): void {
     if (this.isUnchanged(round, key)) this.keys.set(key, { round, tombstone, state: "watched" });
   }
 
-  /** Ends the watch of a key whose record is unexpected or unreadable, so it is not reaped. */
+  /** Keeps a key from being reaped in this round, as its record is unexpected or unreadable. */
   end(round: string, key: string): void {
     if (this.isUnchanged(round, key)) this.keys.delete(key);
   }
 
-  /** Returns the keys that a round began to watch; undefined if the round has been forgotten. */
+  /** Returns the keys of a round of tombstone reaping; undefined if the round was forgotten. */
   keysOf(round: string): readonly string[] | undefined {
     return this.rounds.get(round)?.keys;
   }
 
-  /** True if the round still watches the key, so the record has not changed except by its drop. */
+  /** True if the key is still in this round of reaping, so only the reaping can have changed it. */
   isUnchanged(round: string, key: string): boolean {
     return this.keys.get(key)?.round === round;
   }
 
-  /** Marks the key's tombstone, if one is being watched, and takes it out of the Merkle tree. */
+  /** Takes the key's tombstone out of the Merkle tree, if it is being reaped, ahead of its drop. */
   mark(key: string): void {
     const watched = this.keys.get(key);
     if (watched?.state !== "watched" || watched.tombstone.length === 0) return;
@@ -107,7 +106,7 @@ export class TombstoneWatch {
   }
 
   /**
-   * Forgets the rounds that began before `since`, and the rounds that have no watched key left.
+   * Forgets the rounds of tombstone reaping that began before `since`, or that have no key left.
    *
    * Without the second rule, reaping could starve. A tombstone that one member refuses is asked
    * about again and again, and each new round takes the key from the previous round. If the emptied
@@ -123,9 +122,7 @@ export class TombstoneWatch {
     }
   }
 
-  /**
-   * Ends the key's watch. A tombstone that was marked but not dropped returns to the Merkle tree.
-   */
+  /** Stops reaping the key. A tombstone that is hidden but still on disk returns to the tree. */
   private release(key: string): void {
     const watched = this.keys.get(key);
     this.keys.delete(key);
@@ -134,7 +131,7 @@ export class TombstoneWatch {
 
   // What becomes of the records -------------------------------------------------------------------
 
-  /** Updates the key's watch and the Merkle tree after a commit. `after` is empty for a removal. */
+  /** Tells reaping and the Merkle tree of a record's change. `after` is empty for a removal. */
   onCommitted(key: string, before: Siblings, after: Siblings): void {
     const watched = this.keys.get(key);
     const isInTree = watched === undefined || watched.state === "watched";
@@ -144,14 +141,14 @@ export class TombstoneWatch {
     }
     if (watched !== undefined) this.keys.delete(key);
     this.trees?.onChange(key, isInTree ? before : NOTHING, after);
-    // A scan that builds the tree may have missed the removed record before this removal was
+    // A scan that builds the Merkle tree may have missed the removed record before its removal was
     // reported. The tree has then xored out a digest that it never had, so the leaf is read again.
     if (after.length === 0) this.trees?.onUnknownChange(key);
   }
 
   /**
    * Handles a key whose record on the disk is unknown, as after a failed store or damage. That
-   * counts as a change: the watch ends, and the key's leaf is read again.
+   * counts as a change: any reaping of the key ends, and its Merkle leaf is read again.
    */
   onUnknownChange(key: string): void {
     this.keys.delete(key);
@@ -165,8 +162,8 @@ export class TombstoneWatch {
   }
 
   /**
-   * Returns the records that anti-entropy may see. Leaves out marked and dropped tombstones, and
-   * the empty records that stand for lost records.
+   * Returns the records that anti-entropy may see. Leaves out tombstones in the last steps of
+   * reaping, and the empty records that stand for lost records.
    */
   visible(records: readonly StoredRecord[]): readonly StoredRecord[] {
     return records.filter(({ key, isLost }) =>

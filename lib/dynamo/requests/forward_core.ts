@@ -44,14 +44,14 @@ export class ForwardCore {
     return this.request.key;
   }
 
-  /** Appends the nodes to the candidates, except those that are already listed or were tried. */
+  /** Appends the nodes to the possible coordinators, except those already listed or tried. */
   addCandidates(nodes: readonly NodeId[]): void {
     for (const node of nodes) {
       if (!this.tried.includes(node) && !this.candidates.includes(node)) this.candidates.push(node);
     }
   }
 
-  /** Takes the next candidate and counts it as pending. Returns undefined if none is left. */
+  /** Takes the next node to try as coordinator, and counts it as pending. Undefined if none. */
   nextCandidate(): NodeId | undefined {
     const next = this.candidates.shift();
     if (next !== undefined) {
@@ -147,7 +147,7 @@ interface Sender {
   readonly name: string;
   /** The sender's node id and directory id. Incarnations are comparable only within one origin. */
   readonly origin: string;
-  /** The sender's incarnation times `BOOT_NUMBERS`, plus its boot number. */
+  /** Identifies the sender's run: its incarnation times `BOOT_NUMBERS`, plus a random number. */
   readonly incarnation: number;
   /** The sender's forwarded writes that are still remembered, by sequence number. */
   readonly known: IdTable<Known>;
@@ -239,12 +239,12 @@ export class KnownForwards {
     const { origin, incarnation } = sender;
     const floor = this.floors.get(origin) ?? 0;
     this.floors.set(origin, Math.max(incarnation, floor));
-    // `dropOutdated` scans all senders, which is too slow for every write. Only a later
-    // incarnation makes a sender outdated, so skip the scan if `floors` already had this one.
+    // `dropOutdated` scans all forwarding peers, which is too slow for every write. Only a peer's
+    // later incarnation makes an entry outdated, so skip the scan if `floors` already had this one.
     if (incarnation !== floor) this.dropOutdated();
   }
 
-  /** Forgets the senders that have since restarted and have no remembered writes left. */
+  /** Forgets each earlier run of a restarted peer, once none of its writes is remembered. */
   private dropOutdated(): void {
     for (const [name, sender] of this.senders) {
       if (this.isOutdated(sender) && sender.known.size === 0) this.senders.delete(name);
@@ -255,7 +255,7 @@ export class KnownForwards {
     return incarnation < (this.floors.get(origin) ?? 0);
   }
 
-  /** Returns the request's sender, known or new; undefined if the sender's name is malformed. */
+  /** Returns the known or a new entry for a request's forwarder; undefined for a malformed name. */
   private senderOf(requestId: string): Sender | undefined {
     const name = senderIn(requestId);
     const present = this.senders.get(name);

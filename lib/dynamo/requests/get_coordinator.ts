@@ -31,7 +31,7 @@ export class GetCoordinator {
   readonly suspects: NodeId[] = [];
   /** The replicas whose replies are late. A late reply still counts, but is not relied on. */
   readonly late: NodeId[] = [];
-  /** True if this node's disk was trusted when it began to load the record. */
+  /** True if this node's disk could count towards R when the node began to load the record. */
   wasOwnDiskTrusted = false;
   /**
    * Under `readFanout: quorum`, `places` holds the replicas that the read has not asked yet, and
@@ -88,7 +88,7 @@ export class GetCoordinator {
 
   /**
    * How many primaries must reply: PR, but at least one if the read has found no version or the
-   * range is lost. Stand-ins alone cannot show that a key is absent.
+   * range's data is lost. Stand-ins alone cannot show that a key is absent.
    */
   get primariesNeeded(): number {
     return Math.max(this.options.pr, this.merged.length === 0 || this.inconclusive.isLost ? 1 : 0);
@@ -103,7 +103,7 @@ export class GetCoordinator {
   /** True if the read should fail, because too few replicas can still reply for it to succeed. */
   get hopeless(): boolean {
     const { answered, pending } = this.responses;
-    // If the key's range is lost, fail without waiting for late or suspected replicas, so that the
+    // If the range's data is lost, fail without waiting for late or suspected replicas, so that the
     // client can go on to write the key at once.
     return pending === 0 || (this.inconclusive.isLost && this.awaited().length === 0)
       ? !this.enough

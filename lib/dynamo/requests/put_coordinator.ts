@@ -33,7 +33,7 @@ export class PutCoordinator {
   replyContext: CausalContext | null = null;
   /** The key's siblings after the write, as sent to the replicas. Empty until sending begins. */
   siblings: Siblings = [];
-  /** The error of the coordinator's failed store, if the write goes on without it; else null. */
+  /** The error of the coordinator's own disk write, if the put goes on without it; else null. */
   ownError: DynamoError | null = null;
   /** When the client was answered, with success or an error. Null until then. */
   repliedAt: Micros | null = null;

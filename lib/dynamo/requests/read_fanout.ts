@@ -38,7 +38,7 @@ export class ReadFanout extends Reads {
   }
 
   /**
-   * Puts a replica into the read's reserve, sorted by `compare`, or asks it if there is no reserve.
+   * Queues a replica to be asked only if needed, or asks it at once if the read has no such queue.
    *
    * This node's own copy is never held back. Reading it costs no message. And a delayed local read
    * would be unsafe: if the range has moved meanwhile, a peer refuses a read, but the local disk
@@ -60,7 +60,7 @@ export class ReadFanout extends Reads {
     super.onProgress(conversation, get);
   }
 
-  /** Asks as many held-back replicas as the read needs, and sets the deadline for their replies. */
+  /** Asks as many further replicas as the read needs, and sets the deadline for their replies. */
   private askReserve(conversation: Conversation, get: GetCoordinator): void {
     const { reserve } = get;
     if (reserve === null) return;
@@ -76,8 +76,8 @@ export class ReadFanout extends Reads {
   }
 
   /**
-   * Marks the replicas that a read awaits as late, and asks more from its reserve. Does nothing if
-   * the read has ended, or if {@link askReserve} has set a later deadline since.
+   * Marks the replicas that a read awaits as late, and asks further replicas. Does nothing if the
+   * read has ended, or if {@link askReserve} has set a later deadline since.
    */
   onLate(id: number): void {
     const conversation = this.node.conversations.find(id, GetCoordinator);
@@ -104,9 +104,9 @@ export class ReadFanout extends Reads {
   }
 
   /**
-   * Returns how long the read waits before it asks `next`: the `ReadLatency.lateAfterUs` of the
-   * slowest awaited peer, or that of `next` if it is shorter or no peer is awaited. The wait is
-   * capped so that the whole reserve can be asked within `patienceMs`.
+   * Returns how long the read waits before it asks the replica `next` too: the time after which the
+   * slowest awaited peer is late, or that of `next` if it is shorter or no peer is awaited. The
+   * wait is capped so that all remaining replicas can be asked within `patienceMs`.
    */
   private lateAfterUs(get: GetCoordinator, next: Place): Micros {
     const ofNext = this.usualUs(next.node);

@@ -14,8 +14,8 @@ export interface Place {
   /** The primary for which `node` stands in; null if `node` is asked as a primary. */
   readonly standsInFor: NodeId | null;
   /**
-   * The slot of `node` in the key's range; null if the request does not know `node` as an owner. A
-   * quorum counts each slot once, and each copy without a slot separately.
+   * Which of the range's N slots for owners `node` fills; null if the request does not know it as
+   * an owner. A quorum counts each slot once, and each copy without a slot separately.
    */
   readonly slot: number | null;
 }
@@ -23,16 +23,16 @@ export interface Place {
 export type Health = (node: NodeId) => boolean;
 
 export class Placement {
-  /** The places chosen so far, in order. A request has few places, so a linear search is quick. */
+  /** The nodes chosen for the request, in order. They are few, so a linear search is quick. */
   private readonly places: Place[] = [];
   private primaries: readonly NodeId[];
   /**
-   * The key's owners at the request's start, and the successors that the request has found since.
-   * `slots[i]` is the slot of `holders[i]`.
+   * The key's owners at the request's start, and any new owners that it has found in their place.
+   * `holders[i]` fills `slots[i]`, one of the range's N slots, each of which a quorum counts once.
    */
   private holders: readonly NodeId[];
   private slots: readonly number[];
-  /** The series of the range's slots when the request began: see `slots.ts`. */
+  /** The numbering scheme of the range's owner slots when the request began: see `slots.ts`. */
   private readonly series: number;
 
   constructor(
@@ -40,7 +40,7 @@ export class Placement {
     private range: number,
     private readonly sloppy: boolean,
     readonly self: NodeId,
-    /** True if this node has fenced the range, and so must not be chosen as a primary. */
+    /** True if this node has stopped serving the range, and so must not be chosen as a primary. */
     isFenced = false,
   ) {
     const owners = ring.primaries(range);
@@ -51,8 +51,8 @@ export class Placement {
   }
 
   /**
-   * Chooses the first N healthy nodes, and returns all places so far. A primary that is believed
-   * down is chosen too if no stand-in is left for it. A strict quorum gets all primaries.
+   * Chooses the first N healthy nodes, and returns all nodes chosen so far. A primary that is
+   * believed down is chosen too if no stand-in is left for it. A strict quorum gets all primaries.
    */
   first(isUp: Health): readonly Place[] {
     for (const primary of this.primaries) {
@@ -66,16 +66,15 @@ export class Placement {
     return this.places;
   }
 
-  /** Returns the place of a coordinator that owns the key. {@link first} records that place. */
+  /** Returns the role of a coordinator that owns the key. {@link first} records that role. */
   coordinatorInside(): Place {
     const slot = this.slotOf(this.self) ?? null;
     return { node: this.self, primary: true, standsInFor: null, slot };
   }
 
   /**
-   * Chooses the place of a coordinator that is no primary but keeps a copy of the write. The
-   * coordinator stands in for the first primary that is believed down, or else for the first
-   * primary.
+   * Chooses the role of a coordinator that is no primary but keeps a copy of the write. It stands
+   * in for the first primary that is believed down, or else for the first primary.
    */
   coordinatorOutside(isUp: Health): Place {
     const down = this.primaries.find((primary) => !isUp(primary));
@@ -120,10 +119,10 @@ export class Placement {
   }
 
   private take(node: NodeId, standsInFor: NodeId | null): Place {
-    // If `successorOf` has brought a newer ring, a stand-in may be an owner in that ring. The
-    // stand-in's copy then counts for its slot.
+    // If the request has learned of a newer ring (`successorOf`), a stand-in may be an owner there.
+    // Its copy and that of the owner it replaced then share a slot, and count once in the quorum.
     const slot = this.slotOf(node) ?? this.ring.slotOf(this.range, node) ?? null;
-    // An owner whose disk is not confirmed may coordinate as a stand-in, and is then no primary.
+    // An owner that is unsure of its disk may coordinate as a stand-in, and is then no primary.
     const primary = standsInFor === null && this.primaries.includes(node);
     const place = { node, primary, standsInFor, slot };
     this.places.push(place);
@@ -134,9 +133,10 @@ export class Placement {
 
   /**
    * Chooses the successor of `node`, a primary that has given the range up since the request began.
-   * The successor is the owner that has `node`'s slot in the newer `ring`, however many moves lie
-   * between. Returns undefined if `node` was no primary or is still an owner, if no owner has the
-   * slot, or if the slot's owner is already a primary or stand-in of the request.
+   * The successor is the owner that has inherited `node`'s slot among the owners in the newer
+   * `ring`, however many moves lie between. Returns undefined if `node` was no primary or is still
+   * an owner, if no owner has the slot, or if its owner is already a primary or stand-in of the
+   * request.
    */
   successorOf(node: NodeId, ring: Ring, range: number): Place | undefined {
     const owners = ring.primaries(range);
@@ -159,8 +159,8 @@ export class Placement {
   }
 
   /**
-   * True if the node has become an owner since the request began, with a slot of another series.
-   * The request cannot tell whose copy such a node has inherited, and might count that copy twice.
+   * True if the node has become an owner since the request began, and the owners' slots have been
+   * renumbered. The request cannot tell whose copy the node inherited, and might count it twice.
    */
   private isRenumbered(node: NodeId): boolean {
     const slot = this.ring.slotOf(this.range, node);
