@@ -53,9 +53,9 @@ export class NodeContext {
   readonly disk: DiskLatency;
   readonly recovery: Recovery;
   readonly removal: Removal;
-  /** The last known life of each peer, which exposes a peer that restarts on an older disk. */
+  /** The last known boot and disk state of each peer, which expose a restart on an older disk. */
   readonly lives: PeerLives;
-  /** The disk's count of durable changes, as of the boot or the latest store of a record. */
+  /** How many changes the disk had committed at the boot, or when a record was last stored. */
   writes: number;
   /**
    * This boot's incarnation, as saved on the disk. Recovery raises and saves the incarnation if a
@@ -109,13 +109,13 @@ export class NodeContext {
     return this.membership.isActive(this.self);
   }
 
-  /** True if the disk holds nothing from a cluster's past, so the node can join any timeline. */
+  /** True if the disk holds nothing from a cluster's past that could conflict with a restore. */
   get hasEmptyDisk(): boolean {
     const { boot, lives, membership, peers, recovery: { trust: { age } } } = this;
     const isUnused = age === "blank" || (age === "first" && this.writes === boot.writes);
-    // A disk that remembers a member's life is not empty, even if it has no key. For example, a
-    // node that waits to be admitted learns lives from gossip. After a restore, those lives would
-    // make the snapshots look like rolled-back disks.
+    // A disk that remembers a member's boot is not empty, even if it has no key. For example, a
+    // node that waits to be admitted hears of boots through gossip. After a restore from snapshots,
+    // that memory would make the snapshots look like rolled-back disks.
     const hasMet = (id: NodeId, life = lives.of(id)): boolean =>
       life !== null && life.dataId === membership.entry(id)?.member.dataId;
     return isUnused && membership.era === 0 && !peers.some((id) => hasMet(id));

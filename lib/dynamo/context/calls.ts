@@ -1,4 +1,4 @@
-/** Sends the calls of a conversation, and sets the deadlines by which they must be answered. */
+/** Sends calls to peers, and sets the deadlines by which they must be answered. */
 import type { Conversation, Conversations } from "../conversations.ts";
 import type { Due } from "../due.ts";
 import type { Outbox } from "../outbox.ts";
@@ -65,8 +65,8 @@ export class Calls {
    * timeout. Most conversations end before the first check, and so need only one deadline.
    */
   watch(conversation: number, startedAt: Micros, timeoutMs: number): void {
-    // Sweep before adding the deadline. The caller may not have registered its conversation yet,
-    // and the sweep removes the deadlines of unknown conversations.
+    // Remove the deadlines of ended work before adding this one. The caller may not have registered
+    // its work in `conversations` yet, and the sweep would then remove the new deadline too.
     if (this.node.deadlines.size > this.sweepAbove) this.sweep();
     const endsAt = startedAt + timeoutMs * MICROS_PER_MS;
     const at = startedAt + this.patienceUs({ timeoutMs });

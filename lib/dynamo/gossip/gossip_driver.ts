@@ -34,10 +34,9 @@ import {
   stateOf,
 } from "./gossip_core.ts";
 
-/** One gossip exchange with one peer. */
 export class GossipRound {
   readonly kind = "gossip";
-  /** `told` holds the counts that the peer was sent. The peer's reply is relative to them. */
+  /** `told` has the heartbeats and write counts that were sent. The reply is relative to them. */
   constructor(readonly id: number, readonly peer: NodeId, readonly told: Known) {}
 }
 
@@ -56,7 +55,7 @@ const JITTER_PERCENT = 20;
 
 const NOTHING_TOLD: Known = { states: [], counts: [], fingerprint: "" };
 
-/** Receives the lives of this node that peers remember, which can expose a rolled-back disk. */
+/** Receives what peers remember of this node's boots, which can expose a rolled-back disk. */
 interface OwnLifeListener {
   judge(remembered: Life): void;
 }
@@ -77,7 +76,7 @@ export class GossipDriver {
     );
   }
 
-  /** Sets the life and the status that gossip reports for this node. */
+  /** Sets what gossip reports about this node's boot and disk. */
   describe(life: Life, status: LifeStatus): void {
     this.gossip.describe(life, status);
   }
@@ -100,12 +99,10 @@ export class GossipDriver {
     return [self, ...peers].toSorted().slice(0, SEEDS).filter((id) => id !== self);
   }
 
-  /** Returns the id of the node's data directory, as gossip reports it; undefined if unknown. */
   dataIdOf(node: NodeId): string | undefined {
     return this.gossip.statesOf([node])[0]?.dataId;
   }
 
-  /** Returns the node's latest known heartbeat; 0 if none is known. */
   heartbeatOf(node: NodeId): number {
     return this.gossip.statesOf([node])[0]?.heartbeat ?? 0;
   }
@@ -116,7 +113,7 @@ export class GossipDriver {
     return state === undefined ? undefined : state.status ?? "settled";
   }
 
-  /** Begins to watch new members, and forgets the gossip states and lives of former members. */
+  /** Adds new members to the failure detector, and forgets what former members reported. */
   onRing(): void {
     const { node } = this;
     this.gossip.onChange();
@@ -215,7 +212,7 @@ export class GossipDriver {
     node.counters.gossipRounds++;
   }
 
-  /** Begins a round with a digest that names every node, for a peer that may know other states. */
+  /** Begins gossip with a digest of every node, for a peer that may know other node states. */
   private openWithDigest(peer: NodeId): void {
     const membership = this.node.registry.durable.version;
     this.begin(peer, { method: "gossip", digest: this.gossip.digest(), membership });
@@ -244,7 +241,7 @@ export class GossipDriver {
     this.advance(own, theirs);
   }
 
-  /** Returns the durable membership's digests for a reply, unless the peer has that version. */
+  /** Returns digests of the saved membership for a reply, unless the peer has the same version. */
   private differenceFrom(version: string): { readonly membership?: PartDigests } {
     const { durable } = this.node.registry;
     return durable.version === version ? {} : { membership: partDigestsOf(durable.state) };
@@ -254,8 +251,8 @@ export class GossipDriver {
     const { node } = this;
     const difference = this.differenceFrom(version);
     if (node.removal.isOut) {
-      // This node is out of service, but the peer treats it as a member. Either side may lack news:
-      // the peer of the removal, or this node of its readmission. This node begins no gossip, so it
+      // This node is out of service, but the peer treats it as a member. The peer may have missed
+      // this node's removal, or this node its own readmission. This node begins no gossip, so it
       // uses the peer's round to compare their views of the membership.
       if (difference.membership === undefined) node.removal.refuse(request);
       else node.out.respond(request, { status: "gossip", newer: [], wanted: [], ...difference });
@@ -312,8 +309,8 @@ export class GossipDriver {
   }
 
   /**
-   * Merges the membership entries that a peer has sent. If the peer names `parts` to compare,
-   * replies with this node's entries in those parts that the peer did not send.
+   * Merges the membership entries that a peer has sent. If the peer names `parts` of the membership
+   * to compare, replies with this node's entries in those parts that the peer did not send.
    */
   onMembership(request: number, { state, parts }: RequestOf<"membership">): void {
     const { out, registry } = this.node;
@@ -336,7 +333,7 @@ export class GossipDriver {
     else registry.afterwards(tell);
   }
 
-  /** Sends the peer the entries of the durable membership that the peer's view lacked, if any. */
+  /** Sends the peer the saved membership entries that the peer was found to lack, if any. */
   tellDifference({ peer, theirs }: Afterwards & { readonly kind: "reconcile" }): void {
     const { registry } = this.node;
     const news = entriesIn(registry.durable.state, theirs.parts, theirs.state);
@@ -366,9 +363,10 @@ export class GossipDriver {
   }
 
   /**
-   * Sends a peer the life that this node remembers of it, if gossip reports a different boot. Two
-   * boots can have the same incarnation if the second did not hear of the first. Only the peer
-   * knows which boot is running, so the peer must raise its incarnation above the remembered one.
+   * Sends a peer what this node remembers of the peer's boot, if gossip reports a different boot.
+   * Two boots can have the same incarnation, the counter that should order them, if the second did
+   * not hear of the first. Only the peer knows which boot is running, so the peer must raise its
+   * incarnation above the remembered one.
    */
   private tellOtherLife({ id, bootNumber, intervalMs }: NodeState): void {
     const { lives, out, config } = this.node;

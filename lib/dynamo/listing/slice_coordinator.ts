@@ -21,8 +21,8 @@ export class SliceCoordinator {
   readonly kind = "slice";
   readonly asked: NodeId[] = [];
   /**
-   * The nodes that have been silent for too long. The slice can succeed without waiting for a late
-   * node, but that node's answer still counts if it arrives.
+   * The nodes that have been silent for too long. This slice of the listing can succeed without a
+   * late node, but that node's answer still counts if it arrives.
    */
   readonly late = new Set<NodeId>();
   readonly replies = new Map<NodeId, SliceReply>();
@@ -32,7 +32,7 @@ export class SliceCoordinator {
     readonly id: number,
     readonly page: Page,
     readonly request: SliceRequest,
-    /** The range's register when the slice began, as text. It reveals later changes of owners. */
+    /** The range's owners and epoch when the slice began, as text, to reveal later changes. */
     readonly register: string,
     readonly placement: Placement,
   ) {}

@@ -26,7 +26,7 @@ import type { MemberEntry, MembershipState } from "./membership_state.ts";
 export interface Draft {
   readonly plan: MembershipPlan;
   readonly change: MembershipState;
-  /** The `planVersion` that the plan was made for. A commit is refused if that has changed. */
+  /** The membership's `planVersion` at planning time. A commit is refused if that has changed. */
   readonly basis: string;
 }
 
@@ -35,7 +35,7 @@ export interface Draft {
  * former member is kept for ever, and takes about 150 bytes.
  */
 export const FORMER_MEMBERS_MAX = 1_000;
-/** A node cannot join again once its entry lists at least this many removed data directories. */
+/** A node id cannot join again once at least this many of its data directories were removed. */
 export const REMOVALS_MAX = 16;
 
 /** Thrown for an impossible membership change. The message is for the operator who asked for it. */
@@ -92,8 +92,8 @@ function requireSense(act: MembershipAct, around: Around): void {
   if (act.kind === "join") requireNewcomer(act, membership);
   else {
     const memberStatus = membership.memberStatus(act.node);
-    // A node with the status `left` may still own ranges, and can then be removed or replaced: see
-    // `MembershipActs.stayUntilDone`.
+    // A node whose membership status is `left` may still own ranges, and can then be removed or
+    // replaced: see `MembershipActs.stayUntilDone`.
     const holdsData = memberStatus === "leaving" ||
       (memberStatus === "left" && membership.ring.rangesOf(act.node).length > 0);
     if (memberStatus !== "member" && !(holdsData && act.kind !== "leave")) {
@@ -148,8 +148,9 @@ function requireNewcomer({ member, dataId, condition }: Newcomer, membership: Me
       `Cannot let '${member.id}' join from ${member.url} as '${holder.member.id}' has that address`,
     );
   }
-  // `removedData` may lack some of a removed node's directories. So a removed node is also refused
-  // with any directory that has a `condition`, which shows that it once belonged to a member.
+  // The list of a removed node's banned data directories may be incomplete. So a removed node is
+  // also refused with any directory whose saved `condition` shows that it once belonged to a
+  // member.
   const isOld = known?.memberStatus === "removed" && condition !== undefined;
   if (isOld || (dataId !== undefined && known?.removedData?.includes(dataId) === true)) {
     throw new ActError(
@@ -224,8 +225,8 @@ function entriesOf(
   const entries: MemberEntry[] = [];
   if (act.kind !== "join") {
     const known = membership.entry(act.node) as MemberEntry;
-    // A removal bans the directory in the node's entry, and also the one that gossip last reported,
-    // because the node may not have registered a new directory yet.
+    // A removal bans the data directory in the node's membership entry, and also the one that
+    // gossip last reported, because the entry may not name the node's new directory yet.
     const removedData = withItem(
       withItem(known.removedData, known.member.dataId),
       dataIdOf(act.node),
@@ -252,7 +253,7 @@ function entriesOf(
   return entries;
 }
 
-/** Returns the `tokens` field for a node's entry. Under `equal-partitions`, entries have none. */
+/** Returns a membership entry's `tokens` field. Under `equal-partitions`, entries have none. */
 function drawnBy(
   id: NodeId,
   tokens: readonly Token[],

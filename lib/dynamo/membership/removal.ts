@@ -19,7 +19,6 @@ import { type DynamoError, refusal } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { Membership } from "./membership.ts";
 
-/** The parts of a node that `Removal` uses. */
 interface RemovalOwner {
   readonly self: NodeId;
   readonly boot: { readonly dataId: string };
@@ -49,7 +48,6 @@ export class Removal {
     return this.reason !== null || this.node.recovery.suspicion !== null;
   }
 
-  /** Sets `reason` from what the membership says of this node and its data directory. */
   private judge(): void {
     const { membership, self, boot: { dataId } } = this.node;
     const isOldDirectory = this.node.out.guard(
@@ -98,7 +96,7 @@ export class Removal {
 
   /**
    * Tells a peer that its record is stored, unless `whyRefused` gives an error. The peer's call was
-   * checked on arrival, but news of a removal can arrive during the store.
+   * checked on arrival, but news of a removal can arrive during the disk write.
    */
   acknowledge(request: number): void {
     const { out } = this.node;

@@ -13,16 +13,16 @@ import { assert } from "../util/assert.ts";
 export class HintBook {
   private readonly counts = new Map<NodeId, number>();
   private held = 0;
-  /** The number of hints that stores in progress will add. */
+  /** The number of hints that disk writes in progress will add. */
   private pending = 0;
-  /** The number of hints that stores in progress will remove. `held` still includes them. */
+  /** The number of hints that disk writes in progress will remove. `held` still includes them. */
   private ending = 0;
   /** The number of hints added since the start. A scan uses it to notice hints added meanwhile. */
   added = 0;
   private removed = 0;
   private readonly heldAtStart: number;
 
-  /** `most` is the limit of hints. Hints that are on the disk at the start stay, even above it. */
+  /** `most` limits the number of hints. Hints found on the disk at startup stay, even above it. */
   constructor(held: readonly (readonly [NodeId, number])[], private readonly most: number) {
     for (const [node, count] of held) this.counts.set(node, count);
     for (const count of this.counts.values()) this.held += count;
@@ -41,7 +41,6 @@ export class HintBook {
     return this.held + this.pending + promised < this.most;
   }
 
-  /** Returns the sorted ids of the nodes for which hints are held. */
   targets(): NodeId[] {
     return [...this.counts.keys()].toSorted();
   }
@@ -50,7 +49,7 @@ export class HintBook {
     return this.counts.get(node) ?? 0;
   }
 
-  /** Records that a store which adds or removes hints has begun. `settleChange` must follow. */
+  /** Records the start of a disk write that adds or removes hints. `settleChange` must follow. */
   expect({ add = [], remove = [] }: HintChange): void {
     this.pending += add.length;
     this.ending += remove.length;
@@ -63,9 +62,9 @@ export class HintBook {
   }
 
   /**
-   * Updates the counts when a store has ended. `certain` is false if the store failed, in which
-   * case it may still have reached the disk. Its new hints are then counted and its removals are
-   * not, so the counts can be too high until `settle` corrects them.
+   * Updates the counts of hints when a disk write has ended. `certain` is false if the write
+   * failed, in which case it may still have reached the disk. Its new hints are then counted and
+   * its removals are not, so the counts can be too high until `settle` corrects them.
    */
   settleChange({ add = [], remove = [] }: HintChange, certain: boolean): void {
     this.pending -= add.length;
@@ -87,11 +86,11 @@ export class HintBook {
 
   /**
    * Resets a target's count to 0, after a scan has found no hint for that target. Does nothing
-   * while any store is removing a hint, because of this race:
+   * while any disk write is removing a hint, because of this race:
    *
-   * 1. A store removes the last hint for n2, and a scan sees that before the store is reported.
+   * 1. A write removes the last hint for n2, and a scan sees that before the write is reported.
    * 2. The scan resets n2's count to 0. A new hint for n2 then raises the count to 1.
-   * 3. The first store is reported, and lowers the count to 0. Handoff never looks for the new
+   * 3. The first write is reported, and lowers the count to 0. Handoff never looks for the new
    *    hint.
    */
   settle(node: NodeId): void {

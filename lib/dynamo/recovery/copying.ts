@@ -47,7 +47,7 @@ export class Copying {
     }
   }
 
-  /** Begins a refill, because the disk has turned out not to be its node's latest. */
+  /** Begins to copy all owned ranges again, because this disk is a replacement or a backup. */
   refill(): void {
     const { out, recovery } = this.node;
     const wasCopied = out.guard("backup-copied", this.copiers.size > 0);
@@ -71,9 +71,9 @@ export class Copying {
   }
 
   /**
-   * Begins transfers for the unfinished copies while `RangeReceiver` has room, and ends the copies
-   * that have no source left. If a doubt waits for this disk and no refill is under way, also hands
-   * the disk's records back to their owners.
+   * Begins transfers for the ranges that this node must still copy, while `RangeReceiver` has room,
+   * and ends the copies that have no owner left to copy from. If this is a missing disk that the
+   * cluster waits for, and it is not being refilled, also hands its records back to their owners.
    */
   advance(): void {
     const { liveness, recovery: { holdings } } = this.node;
@@ -96,15 +96,15 @@ export class Copying {
     this.review(start);
   }
 
-  /** Counts the missing disks found by a range's copy, and ends the copy if no source is left. */
+  /** Counts the missing disks found while copying a range, and ends the copy if it is done. */
   private review(start: Position): void {
     const { recovery, registry, ring, out } = this.node;
     const copy = recovery.holdings.copies.get(start);
     if (copy === undefined) return;
     const { reason, sources, seen, hasCompleteSource } = copy;
-    // Missing disks are counted only while this node itself makes up for one. Otherwise a slow copy
-    // could add up disks that were never missing at the same time, such as n2's disk, which was
-    // refilled in the morning, and n3's, which was lost at noon.
+    // Missing disks are counted only while this node is copying the range because of one. Otherwise
+    // a slow copy could add up disks that were never missing at the same time, such as n2's disk,
+    // which was refilled in the morning, and n3's, which was lost at noon.
     if (recovery.makesUpFor(start).length > 0) this.count(ring.range(ring.rangeAt(start)), seen);
     if (out.guard("sources-left", sources.length > 0)) return;
     recovery.holdings.end(start);
@@ -113,8 +113,8 @@ export class Copying {
   }
 
   /**
-   * Raises a doubt if the range's missing disks, including those `seen` by other owners, belong to
-   * at least `Doubts.smallestW` nodes.
+   * Declares that the range may have lost writes if its missing disks, including those `seen` by
+   * other owners, belong to at least `Doubts.smallestW` nodes.
    */
   count(range: Interval, seen: readonly MissingDisk[]): void {
     const { boot: { self, incarnation, bootNumber }, recovery, registry, peers } = this.node;
@@ -129,7 +129,7 @@ export class Copying {
 
   // Disks that return -----------------------------------------------------------------------------
 
-  /** True if this node is a member, and its disk is one that an open doubt lists as missing. */
+  /** True if this node is a member, and runs on a missing disk that the cluster waits for. */
   get isAwaited(): boolean {
     const { recovery } = this.node;
     return recovery.doubts.areOpen && this.node.isMember &&
@@ -139,7 +139,8 @@ export class Copying {
   /**
    * True if this node's disk is the disk `missing`, and not a backup of that disk. `verdictOf`
    * alone cannot tell: after a refill and a restart, a backup's incarnation and count of changes
-   * may have overtaken those of the missing life. `olderThan` still lists that life.
+   * may have overtaken those of the missing disk. `olderThan` still lists that disk's last known
+   * boot.
    */
   private isDisk(missing: MissingDisk): boolean {
     const { boot, recovery: { trust } } = this.node;
@@ -148,9 +149,9 @@ export class Copying {
   }
 
   /**
-   * Offers all records of this disk to their owners, and marks the disk as back once the owners
-   * have confirmed them. If the doubt ended before that, the disk could go missing again with the
-   * only copy of a write.
+   * Offers all records of this returned disk to their owners, and marks the disk as back once the
+   * owners have confirmed them. If the cluster stopped waiting for the disk before that, the disk
+   * could go missing again with the only copy of a write.
    */
   private handBack(): void {
     const { recovery, registry, out, peers } = this.node;
@@ -162,7 +163,8 @@ export class Copying {
   }
 
   /**
-   * Merges a peer's doubts, and returns true if anything was new.
+   * Merges a peer's doubts, which name the ranges that may lack writes because disks are missing,
+   * and returns true if anything was new.
    *
    * If the merge ends the last doubt about a lost range, the range becomes complete on this disk:
    * the missing disks have handed their records back, or an operator has given them up. Waiting for
@@ -190,20 +192,20 @@ export class Copying {
     return true;
   }
 
-  /** The starts of this node's lost ranges, which were never complete on its trusted disk. */
+  /** The starts of the *lost* ranges: this disk counts for reads, but never had all their data. */
   get lost(): Position[] {
     const { recovery } = this.node;
     return recovery.holdings.neverComplete.filter((start) => recovery.isTrustedAt(start));
   }
 
   /**
-   * Sends boot checks to the other owners of lost ranges, to learn whether they have the data
-   * again. With `inTurn`, also asks one peer in rotation, to exchange doubts or to learn the era.
-   * Does nothing if the last poll was less than `pollEveryMs` ago.
+   * Asks the other owners of ranges whose data was lost whether they have the data again. With
+   * `inTurn`, also asks one peer in rotation, to exchange news of missing disks or to learn the
+   * cluster's era. Does nothing if the last poll was less than `pollEveryMs` ago.
    */
   poll(inTurn: boolean): void {
     const { out: { now }, peers, recovery: { holdings } } = this.node;
-    // `Math.abs` keeps the polls going after the clock was set back.
+    // Without `Math.abs`, setting the clock back would stop the polls until it had caught up.
     if (Math.abs(now - this.polledAt) < this.node.knobs.pollEveryMs * MICROS_PER_MS) return;
     this.polledAt = now;
     const owners = new Set(this.lost.flatMap((start) => holdings.othersAt(start)));
@@ -211,7 +213,7 @@ export class Copying {
     this.checks.ask(peers.filter((peer, i) => i === turn || owners.has(peer)));
   }
 
-  /** Begins to copy each lost range that `peer` also owns and does not list as never complete. */
+  /** Begins to copy each range with lost data that `peer` owns and does not call incomplete. */
   onAnswer(peer: NodeId, neverComplete: readonly Position[] = []): void {
     const { holdings } = this.node.recovery;
     const lacking = new Set(neverComplete);

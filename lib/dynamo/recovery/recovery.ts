@@ -47,11 +47,12 @@ export class Recovery {
   readonly holdings: Holdings;
   readonly doubts: Doubts;
   readonly rollCall = new RollCall();
-  /** The peers known to have stored this node's present `epochsFrom`: see `registration.ts`. */
+  /** The peers known to have stored this node's membership entry with its latest `epochsFrom`. */
   readonly entryHolders = new Set<NodeId>();
   /**
-   * The time from which this node holds the eras back for `tombstoneGraceMs`, so that missing disks
-   * can return before they become outdated. The time is saved, and is set in three cases:
+   * The time from which this node keeps the era (the counter for reaping tombstones) from advancing
+   * for `tombstoneGraceMs`, so that missing disks can return before they become outdated. The time
+   * is saved, and is set in three cases:
    *
    * - This disk was missing, and has handed its records back. Other missing disks may have writes
    *   that this disk lacks.
@@ -61,8 +62,9 @@ export class Recovery {
    */
   returnedAt: Micros | undefined;
   /**
-   * The name of a restore whose era this disk has taken, while other snapshots may still lack that
-   * era. The name is saved, so that the node goes on waiting after a restart (`restore.ts`).
+   * The name of an unfinished restore from snapshots: this disk has taken the restore's new era,
+   * but other snapshots may still lack that era. The name is saved, so that the node goes on
+   * waiting after a restart (`restore.ts`).
    */
   unfinishedRestore: string | undefined;
   private current: Trust;
@@ -93,7 +95,6 @@ export class Recovery {
     return this.current;
   }
 
-  /** Applies an event to the trust state machine, and returns the effects to carry out. */
   apply(event: TrustEvent): readonly TrustEffect[] {
     const [trust, ...effects] = next(this.current, event);
     this.current = trust;
@@ -108,7 +109,7 @@ export class Recovery {
     for (const peer of this.entryHolders) if (!peers.includes(peer)) this.entryHolders.delete(peer);
   }
 
-  /** True unless clients must still wait for the answers to this node's roll call. */
+  /** True unless clients must still wait while this node asks its peers about its disk. */
   get isReady(): boolean {
     return this.rollCall.state !== "blocking";
   }
@@ -119,15 +120,16 @@ export class Recovery {
     return isFilling(serving) ? serving.cause : null;
   }
 
-  /** The name of the restore that the node waits for; null if there is none. */
+  /** The name of the restore from snapshots that the node waits for; null if there is none. */
   get restoring(): string | null {
     const { restored, membership } = this.boot;
     return this.current.state === "restoring" ? awaitedRestore(restored, membership) : null;
   }
 
   /**
-   * True if this disk may be on another timeline than its peers: the node waits for a restore, or
-   * its disk is in the state `abandoned`. The usual exchange of membership views stops meanwhile.
+   * True if a restore from snapshots may separate this disk's history from that of its peers: the
+   * node waits for a restore, or the cluster was restored without this disk (`abandoned`). The
+   * usual exchange of membership views stops meanwhile.
    */
   get isApart(): boolean {
     return this.current.state === "restoring" || this.current.state === "abandoned";
@@ -145,33 +147,34 @@ export class Recovery {
     return knowsItsRanges(servingOf(this.current));
   }
 
-  /** True if the node may have forgotten epochs that it began, and so must begin no new epoch. */
+  /** True if the node must issue no new list of owners, as it may have forgotten earlier ones. */
   get isUnregistered(): boolean {
     const { state } = servingOf(this.current);
     return state === "replaced" || state === "registering";
   }
 
   /**
-   * True if the disk is trusted for reads of the range that begins at `start`. While the node has a
-   * `suspicion`, the result is for the state that the node would resume. That is safe, because the
-   * node then refuses all reads (`Removal.isOut`).
+   * True if the disk is trusted for reads of the range that begins at `start`. While the node is
+   * out of service (`suspicion`), the result is for the state that the node would resume. That is
+   * safe, because the node then refuses all reads (`Removal.isOut`).
    */
   isTrustedAt(start: Position): boolean {
     return isTrusted(servingOf(this.current)) && !this.holdings.isFilling(start);
   }
 
   /**
-   * True if the unconfirmed disk may serve R = 1 reads of the range (`requests/disk_limits.ts`):
-   * the clients' wait is over, no peer has answered yet, and the range is not being filled.
+   * True if a restarted node's disk may serve R = 1 reads of the range although no peer has vouched
+   * for it (`requests/disk_limits.ts`): clients no longer wait for the peers, no peer has answered
+   * yet, and the range is not being filled.
    */
   mayAnswerAlone(start: Position): boolean {
     return this.current.state === "alone" && !this.holdings.isFilling(start);
   }
 
   /**
-   * The nodes that recovery waits for, sorted. Until the disk is confirmed or its refill begins to
-   * copy, these are the peers that have not answered the roll call. After that, they are the owners
-   * from which ranges must still be copied.
+   * The nodes that recovery waits for, sorted. Until the disk is confirmed as the node's latest or
+   * begins to copy its ranges again, these are the peers that have not answered when asked about
+   * the disk. After that, they are the owners from which ranges must still be copied.
    */
   get waitingFor(): NodeId[] {
     const { rollCall, holdings, membership: { peers } } = this;
@@ -187,8 +190,9 @@ export class Recovery {
   }
 
   /**
-   * True if the disk may be outdated and no peer has answered a boot check yet. Only such an answer
-   * is certain to be recent: any other message may have been delayed since the time of the backup.
+   * True if the disk may be an outdated backup, and no peer has yet answered a boot check, by which
+   * a restarted node asks about its disk. Only such an answer is certain to be recent: any other
+   * message may have been delayed since the time of the backup.
    */
   get isAgeUnchecked(): boolean {
     return this.isAgeOpen && !this.rollCall.isAnswered;
@@ -213,9 +217,9 @@ export class Recovery {
   }
 
   /**
-   * True if this node must neither raise nor confirm an era, because a missing disk may still
-   * return. That disk may have the only copies of some writes, and two eras later it would be
-   * rejected as outdated.
+   * True if this node must neither raise nor confirm an era (a step in reaping tombstones), because
+   * a missing disk may still return. That disk may have the only copies of some writes, and two
+   * eras later it would be rejected as outdated.
    */
   holdsErasBack(now: Micros): boolean {
     const { doubts, holdings, returnedAt = -Infinity, config } = this;
@@ -240,9 +244,9 @@ export class Recovery {
     if (copy?.reason !== "refill" || !isFilling(serving) || serving.replaced === null) {
       return removed;
     }
-    // A node can lose a second disk during a refill. If n1 lost disk A, and then disk B before B
-    // was refilled, peers remember B while the membership still names A. Both disks may hold
-    // writes, so both count as missing.
+    // A node can lose a second disk while it copies its data back. If n1 lost disk A, and then disk
+    // B before B was refilled, peers remember B while the membership still names A. Both disks may
+    // hold writes, so both count as missing.
     const registered = this.membership.entry(id)?.member.dataId ?? dataId;
     const isEarlier = registered !== dataId && registered !== serving.replaced.dataId;
     const own = [serving.replaced, ...isEarlier ? [lifeOfDirectory(registered)] : []];
@@ -250,10 +254,10 @@ export class Recovery {
   }
 
   /**
-   * True if the node was admitted with this disk and has no range to refill, so that its earlier
-   * disk need not be saved as missing. This happens to a founder that has left or was removed, and
-   * starts on an empty disk. At first that node knows only the initial configuration, which names
-   * its old directory, so it concludes that its disk was replaced.
+   * True if the node was admitted to the cluster with this disk and has no range to refill, so that
+   * its earlier disk need not be saved as missing. This happens to a founding member that has left
+   * or was removed, and starts on an empty disk. At first that node knows only the initial
+   * configuration, which names its old directory, so it concludes that its disk was replaced.
    */
   private get isAdmittedAnew(): boolean {
     const { boot: { self, dataId }, holdings, membership } = this;
@@ -261,18 +265,16 @@ export class Recovery {
       this.knowsItsRanges && !holdings.hasCopyFor("refill");
   }
 
-  /**
-   * Returns recovery's fields of the membership document, which are saved together with the ring.
-   */
+  /** Returns what recovery saves in the membership document, together with the ring. */
   document(): Partial<MembershipDocument> {
     const { current: { age, olderThan }, doubts: { record }, holdings, returnedAt } = this;
     const { unfinishedRestore } = this;
     const serving = servingOf(this.current);
     const replaced = isFilling(serving) && !this.isAdmittedAnew ? serving.replaced : null;
     return {
-      // A founder's first disk saves no `neverComplete` list while it lacks nothing. The missing
-      // list tells the next start that only the configuration vouches for the disk
-      // (`isCalledFirst`).
+      // A founding member's first disk saves no list of incomplete ranges while it lacks nothing.
+      // The absence of that list (`neverComplete`) tells the next start that only the configuration
+      // vouches for the disk (`isCalledFirst`).
       ...(age === "first" && holdings.isAllComplete && holdings.copies.size === 0
         ? {}
         : holdings.document()),
@@ -300,12 +302,14 @@ function isCalledFirst(boot: Found, { members }: InitialClusterConfig, known: Me
 
 function trustAtStart(boot: Found, membership: Membership, isFirst: boolean): Trust {
   const { self, dataId, condition, previous, membership: stored } = boot;
-  // A member's disk that records an earlier start counts as used even without a saved condition. It
-  // may be a backup that was taken during the member's first start, before any condition was saved.
+  // A member's disk that records an earlier start counts as used, even if it has never saved
+  // whether it needs a refill (`condition`). It may be a backup that was taken during the member's
+  // first start, before that was saved.
   const wasUsed = (condition !== undefined || membership.isActive(self)) &&
     (previous !== undefined || isUnremembered(boot));
-  // A stored membership document does not prove that the disk knows the era: the host may have
-  // stored a peer's view before the node's first step. Such a document has no `neverComplete` list.
+  // A stored membership document does not prove that the disk knows the cluster's era: the host
+  // process may have stored a peer's view of the membership before the node handled its first
+  // event. Such a document has no `neverComplete` list.
   const isUndated = stored?.neverComplete === undefined && membership.era === 0;
   const isBlank = stored?.blank === true || (isUndated && !isFirst && !wasEverSettled(boot));
   const age: Age = isBlank ? "blank" : wasUsed ? "used" : isFirst ? "first" : "new";

@@ -1,9 +1,9 @@
 /**
  * Updates a node's membership entry after its disk was replaced or rolled back.
  *
- * As a register writer, the node may have begun epochs that it has forgotten. If it began one of
- * them again, a range could have two lists of owners in one epoch (`membership/epochs.ts`). The
- * node prevents that in three steps:
+ * The node may have begun epochs, the versions of a range's list of owners, and forgotten them. If
+ * it began one of them again, a range could have two lists of owners in one epoch
+ * (`membership/epochs.ts`). The node prevents that in three steps:
  *
  * 1. The node hears from the other owners of its ranges, and learns the epochs that they know.
  * 2. The node sets `epochsFrom` in its entry well above those epochs, and begins no lower epoch.
@@ -19,9 +19,10 @@ import type { NodeContext } from "../node_context.ts";
 import type { NodeId } from "../types/ids.ts";
 
 /**
- * Returns the peers that this node's registration still waits for. Before the node sets a new
- * `epochsFrom`, it waits for their answers to the roll call. Afterwards it waits until they have
- * stored its entry. Normally only the other owners of the node's ranges are needed.
+ * Returns the peers that the update of this node's membership entry still waits for. Before the
+ * node sets a new `epochsFrom`, the lowest epoch that it may give to a list of owners, it waits for
+ * their views of the membership. Afterwards it waits until they have stored its entry. Normally
+ * only the other owners of the node's ranges are needed.
  */
 export function unawareOf(node: NodeContext): NodeId[] {
   const { membership, ring, self, peers, recovery: { isUnregistered, rollCall, entryHolders } } =
@@ -30,7 +31,8 @@ export function unawareOf(node: NodeContext): NodeId[] {
   if (!isUnregistered && membership.entry(self)?.epochsFrom === undefined) return [];
   const owners = new Set(ring.rangesOf(self).flatMap((range) => ring.primaries(range)));
   // Any peer may have made this node an owner just before its disk was lost. So the node waits for
-  // all peers if it knows of no range of its own, or if it has set `epochsFrom` and is leaving.
+  // all peers, not only for the other owners of its ranges, if it knows of no range of its own, or
+  // if it has set `epochsFrom` and is leaving.
   const needsAll = owners.size === 0 ||
     (!isUnregistered && membership.memberStatus(self) === "leaving");
   const needed = peers.filter((id) => needsAll || owners.has(id));
@@ -45,15 +47,15 @@ function durableEntryOf({ registry, self }: NodeContext): MemberEntry | undefine
   return registry.durable.state.members.find(({ member: { id } }) => id === self);
 }
 
-/** Returns the first epoch that this node may begin, as saved in the entry that peers are sent. */
+/** Returns the `epochsFrom` of this node's membership entry, as it is saved and sent to peers. */
 export function toldEpochOf(node: NodeContext): number | undefined {
   return durableEntryOf(node)?.epochsFrom;
 }
 
 /**
- * Records that a peer has stored this node's entry, if the peer's answer to a boot check proves it.
- * The check must have been sent with the present `epochsFrom` (`toldEpoch`), and the entry must be
- * in none of the `parts` in which the two nodes' durable views differ.
+ * Records that a peer has stored this node's membership entry, if the peer's answer to a
+ * `boot.check` proves it. The entry must have had its present `epochsFrom` when the check was sent
+ * (`toldEpoch`), and must be in none of the `parts` in which the two saved memberships differ.
  */
 export function onCompared(
   { membership, recovery, self }: NodeContext,
@@ -62,19 +64,25 @@ export function onCompared(
   parts: readonly number[],
 ): void {
   if (toldEpoch === undefined || toldEpoch !== membership.entry(self)?.epochsFrom) return;
-  // A peer that has left during the call is skipped, or it could stay in `entryHolders` for good.
+  // Skip a peer that left the cluster during the call, or it could stay in the set for good.
   if (membership.isActive(peer) && !parts.includes(partOfId(self))) {
     recovery.entryHolders.add(peer);
   }
 }
 
-/** Sets `epochsFrom`, the first epoch that this node may begin. The refill need not have ended. */
+/**
+ * Sets `epochsFrom`, the lowest epoch (version) that this node may give to a range's list of
+ * owners. The node may still be copying its ranges.
+ */
 export function registerEpochs(node: NodeContext): void {
   node.recovery.entryHolders.clear();
   change(node, { epochsFrom: epochsForNewLife(node.membership) });
 }
 
-/** Puts this directory's id into the node's entry. Call this only on a durably settled disk. */
+/**
+ * Puts this data directory's id into the node's membership entry. Call this only when the disk has
+ * saved that it has no refill left to do.
+ */
 export function registerDirectory(node: NodeContext): void {
   const { membership, self, boot: { dataId } } = node;
   const member = membership.entry(self)?.member;
@@ -82,7 +90,7 @@ export function registerDirectory(node: NodeContext): void {
   change(node, { member: { ...member, dataId } });
 }
 
-/** True if the node's saved entry names this directory, or if the node is not a member. */
+/** True if the node's saved membership entry names this directory, or the node is no member. */
 export function isRegistered(node: NodeContext): boolean {
   const { initialConfig: { members }, self, boot } = node;
   const member = durableEntryOf(node)?.member ?? members.find(({ id }) => id === self);

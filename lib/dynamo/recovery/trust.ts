@@ -31,7 +31,7 @@ export type Age = "first" | "blank" | "new" | "used";
 /**
  * The states after a restart, while the disk may still turn out to be a backup.
  *
- * - `unconfirmed`: no peer has answered the roll call yet.
+ * - `unconfirmed`: no peer has answered the roll call, which asks all peers about the disk.
  * - `alone`: the clients' wait for the roll call has ended without any answer.
  * - `answered`: a peer has sent the membership, but no answer so far remembers this disk.
  * - `remembered`: a peer remembers this disk, and the other peers still have time to object.
@@ -50,7 +50,7 @@ const FILLING = ["replaced", "registering", "refilling"] as const;
 interface Refill<Name> {
   readonly state: Name;
   readonly cause: RecoveryCause;
-  /** The last known life of the disk that this one replaces; null if no disk counts as missing. */
+  /** What was last known of the disk that this one replaces; null if no disk counts as missing. */
   readonly replaced: Life | null;
 }
 
@@ -59,9 +59,9 @@ type Serving =
   | { readonly state: (typeof CHECKING)[number] | "confirmed" }
   | Filling
   /**
-   * The states after a refill has copied every range. In `refilled`, the end of the refill is also
-   * durable, and the membership names this directory. In both states, a report of another disk
-   * starts no further refill, unless the disk's age is `first`.
+   * The states after a replaced or rolled-back disk has copied every range again. In `refilled`,
+   * the end of that refill is also durable, and the membership names this directory. In both
+   * states, a report of another disk starts no further refill, unless the disk's age is `first`.
    */
   | Refill<"copied" | "refilled">;
 
@@ -76,17 +76,18 @@ type Serving =
 interface Out {
   readonly state: "restoring" | "suspect" | "abandoned" | "outdated";
   readonly reason: string;
-  /** The state that the node resumes when the restore ends or the suspect disk is cleared. */
+  /** The state that the node returns to when a restore ends or its disk is no longer suspect. */
   readonly earlier: Serving;
 }
 
 export type Trust = (Serving | Out) & {
   readonly age: Age;
   /**
-   * The boot numbers of this node's lives whose writes the disk was found to lack, up to the last
-   * {@link OLDER_THAN_MAX}. The list is durable, and is kept after the refill, for two purposes:
+   * The boot numbers of this node's runs whose writes the disk was found to lack, up to the last
+   * {@link OLDER_THAN_MAX}. The list is durable, and is kept after the disk is refilled, for two
+   * purposes:
    *
-   * - A second report of such a life does not start another refill.
+   * - A second report of such a run does not start another refill.
    * - A refilled backup is not mistaken for the missing disk (`Copying.isDisk`).
    */
   readonly olderThan: readonly number[];
@@ -100,12 +101,13 @@ export type TrustEvent =
   | { readonly kind: "cleared"; readonly isEmpty: boolean };
 
 /**
- * What `RecoveryDriver` must do after a transition.
+ * What `RecoveryDriver` must do after a transition of the state machine for trust in the disk.
  *
  * - `forget`: mark all of the node's ranges as never complete on this disk.
  * - `refill`: copy all of the node's ranges from their other owners.
- * - `fence`: replace the fences that the lost disk may have held (`lost_fences.ts`).
- * - `register`: announce the first epoch that this node may begin (`registration.ts`).
+ * - `fence`: replace the lost disk's promises to stop serving ranges (`lost_fences.ts`).
+ * - `register`: announce the lowest epoch that this node may give to a list of owners
+ *   (`registration.ts`).
  * - `report`: emit the `caught-up` observation.
  * - `inquire`: ask the peers whether the disk is outdated (`disk_age.ts`).
  */
@@ -173,8 +175,9 @@ function whileOut(trust: Trust & Out, event: TrustEvent): Outcome {
     return [{ ...trust, state: "abandoned", reason: event.reason }, "inquire"];
   }
   if (event.kind !== "joined-restore" || state !== "restoring") return [trust];
-  // A snapshot in a restore is refilled, but no disk counts as missing for it. The exception is a
-  // snapshot of a disk that was still being refilled in place of another, missing directory.
+  // When all nodes are restored from snapshots, each copies its ranges again, but no disk counts as
+  // missing for that. The exception is a snapshot of a disk that was still being refilled in place
+  // of another, missing directory.
   if (isFilling(earlier) && earlier.replaced?.dataId !== event.dataId) return [trust];
   return [{ ...trust, earlier: { state: "replaced", cause: ROLLED_BACK, replaced: null } }];
 }
@@ -189,21 +192,22 @@ function withOtherDisk(
     ? trust.olderThan
     : [...trust.olderThan, life.bootNumber].slice(-OLDER_THAN_MAX);
   const begun = { state: "replaced", cause, replaced: life, age: trust.age, olderThan } as const;
-  // The disk was mistaken for a founder's first, so its ranges were wrongly counted as complete.
+  // The disk was mistaken for the node's very first, so its ranges wrongly counted as complete.
   if (trust.age === "first" && life !== null) {
     return [{ ...begun, age: "blank" }, "forget", "refill"];
   }
-  // A lagging peer may report a life for which the disk has already been refilled.
+  // A lagging peer may report a loss for which this disk has already copied its ranges again.
   if (!("cause" in trust)) return wasKnown ? [trust] : [begun, "refill"];
-  // A refill has already begun or ended, so no new one starts. During a refill, `replaced` follows
-  // the latest life that is reported, because a doubt would name the missing disk by that life.
+  // The disk is already copying its ranges again or has done so, and no new refill starts. During a
+  // refill, `replaced` follows the latest state of the lost disk that is reported, because the lost
+  // disk would be listed as missing in that state.
   const isLatest = isFilling(trust) && life !== null &&
     (trust.replaced === null || isLater(life, trust.replaced));
   if (isLatest) return [{ ...trust, replaced: life, olderThan }];
   return [olderThan === trust.olderThan ? trust : { ...trust, olderThan }];
 }
 
-/** Returns the present state or, while the node serves nothing, the state that it would resume. */
+/** Returns the disk's state or, while the node is out of service, the state it would resume. */
 export function servingOf(trust: Trust): Serving {
   return "earlier" in trust ? trust.earlier : trust;
 }
@@ -220,7 +224,7 @@ export function knowsItsRanges({ state }: Serving): boolean {
   return state !== "unconfirmed" && state !== "replaced";
 }
 
-/** True if the disk is trusted for all ranges except those for which `Holdings.isFilling` holds. */
+/** True if the disk counts for reads, except in ranges still to copy (`Holdings.isFilling`). */
 export function isTrusted(state: Serving): boolean {
   return state.state === "confirmed" || ("cause" in state && state.state !== "replaced");
 }

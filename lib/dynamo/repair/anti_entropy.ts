@@ -53,14 +53,13 @@ export class AntiEntropy {
     };
   }
 
-  /** Discards the reports of exchanges with former members. */
   onRing(): void {
     for (const peer of this.last.keys()) {
       if (!this.node.membership.isActive(peer)) this.last.delete(peer);
     }
   }
 
-  /** Continues pending work on the trees and orders, and begins a periodic exchange if it can. */
+  /** Continues work on the trees and on operators' requests, and may begin a periodic exchange. */
   onTick(): void {
     const { node } = this;
     node.trees.resume(node.out);

@@ -26,9 +26,9 @@ export class KeyLookup {
 }
 
 export class LostKeys {
-  /** The keys that peers have named for each position, if any, until the record is replaced. */
+  /** The keys, if any, that peers named for each damaged record's position, until its repair. */
   private readonly found = new Map<Position, readonly string[]>();
-  /** Positions that wait for a lookup. One lookup runs at a time. */
+  /** The positions of damaged records whose keys wait for a lookup. One lookup runs at a time. */
   private readonly wanted = new Set<Position>();
   private isAsking = false;
   /** The peers' open `key.lookup` requests, by the id of the disk scan that will answer each. */
@@ -54,7 +54,7 @@ export class LostKeys {
     return null;
   }
 
-  /** Forgets the lookup of a record that is readable again. Later damage needs a new lookup. */
+  /** Forgets the key lookup for a repaired record, so that later damage gets a new lookup. */
   onChanged(key: string): void {
     if (this.found.size + this.wanted.size === 0) return;
     this.found.delete(positionOf(key));
@@ -104,7 +104,6 @@ export class LostKeys {
     this.questions.set(scan, { request, ringVersion });
   }
 
-  /** Answers a peer's `key.lookup` with the keys that the disk scan has found at the position. */
   onScanned({ id, records, damaged = [] }: Event & { kind: "scanned" }): void {
     const question = this.questions.get(id);
     if (question === undefined) return;

@@ -35,27 +35,28 @@ interface Look {
 
 interface Drop {
   readonly asker: Asker;
-  /** The number of open drops, plus one until all have begun, so that no answer is sent early. */
+  /** Counts the keys being dropped, plus one until all have begun, so no answer is sent early. */
   left: number;
 }
 
 export class ReapAnswers {
   own: OwnAnswers | null = null;
   private readonly looks = new Map<number, Look>();
-  /** The `reap.drop` requests that wait for the disk, by an id that `onDrop` assigns. */
+  /** The requests to drop tombstones that wait for the disk, by an id that `onDrop` assigns. */
   private readonly drops = new Map<number, Drop>();
 
   constructor(private readonly node: NodeContext) {}
 
   /**
-   * Answers `reap.ask`. Checks that this node holds exactly the given record of each key that it
-   * owns, and no record of the other keys. The keys are watched before they are read, so no change
-   * after a read goes unnoticed.
+   * Answers `reap.ask`, the first step of reaping tombstones. Checks that this node holds exactly
+   * the given record of each key that it owns, and no record of the other keys. The keys are
+   * watched before they are read, so no change after a read goes unnoticed.
    */
   onAsk(asker: Asker, { keys, plan }: RequestOf<"reap.ask">): void {
     const { node } = this;
     const { tombstones, records, out } = node;
-    // End stale watches to make room. Asks may arrive far more often than this node's reap tick.
+    // Make room by no longer watching the keys of stale reaping rounds. Peers may ask far more
+    // often than this node's own timer for reaping fires.
     this.forget();
     const isKnown = !out.guard("reap-other-plan", plan !== node.membership.planVersion) &&
       tombstones.hasRoom(keys.length);
@@ -104,9 +105,9 @@ export class ReapAnswers {
   }
 
   /**
-   * Answers `reap.mark`. Learns the asker's era, and marks the unchanged tombstones of the given
-   * rounds. A successful answer confirms the era, and the asker may raise the era once all members
-   * have confirmed it.
+   * Answers `reap.mark`. Learns the asker's era (the counter for reaping tombstones), and marks the
+   * unchanged tombstones of the given rounds as ready to drop. A successful answer confirms the
+   * era, and the asker may raise the era once all members have confirmed it.
    */
   onMark(
     asker: Asker,
@@ -116,8 +117,9 @@ export class ReapAnswers {
     registry.learn({ members: [], tokens: [], registers: [], era });
     const isKnown = !out.guard("reap-other-plan", plan !== membership.planVersion);
     if ("request" in asker && (!isKnown || membership.era < era)) {
-      // Refuse if this node has not adopted the era, or if the asker has another plan of the ring.
-      // An asker with another plan may not know all members, so this could happen:
+      // Refuse if this node has not adopted the asker's era (the counter for reaping tombstones),
+      // or if the asker has another plan of the ring. An asker with another plan may not know all
+      // members, so this could happen:
       // 1. n4 joins through n2, and n1 has not heard of the join.
       // 2. n1 raises the era twice, with the confirmations of n2 and n3 only.
       // 3. n4 is two eras behind, so its good disk is taken for an outdated backup.
@@ -132,8 +134,9 @@ export class ReapAnswers {
     }
     const answers = rounds.flatMap((round) => this.mark(round));
     const reply = { status: "reap", era, rounds: answers } as const;
-    // Confirm the era to a peer only once it is durable. Otherwise a crash could take this node
-    // back to an era in which it accepts copies that the asker believes expired.
+    // Confirm the era, the counter for reaping tombstones, to a peer only once it is durable.
+    // Otherwise a crash could take this node back to an era in which it accepts copies of records
+    // that the asker believes expired.
     const isSaved = (registry.durable.state.era ?? 0) >= era;
     if ("call" in asker || !out.guard("era-unsaved", !isSaved)) this.answer(asker, reply);
     else registry.afterwards({ kind: "respond", request: asker.request, reply });

@@ -104,7 +104,8 @@ export class TreeKeeper {
   }
 
   /**
-   * True if the trees are ready, and no dirty leaf waits or is being read. A scrub may be running.
+   * True if the Merkle trees are ready, and no leaf whose hash may be wrong waits to be reread or
+   * is being reread. A periodic scrub may be running.
    */
   get isSure(): boolean {
     return this.ready && this.dirty.size === 0 && this.checking?.isWhole !== false;
@@ -172,7 +173,6 @@ export class TreeKeeper {
     return tree === undefined ? undefined : `${range}/${tree.leafOf(position)}`;
   }
 
-  /** Queues the leaves to be read from the disk again. */
   markDirty(range: number, leaves: readonly number[]): void {
     for (const leaf of leaves) this.dirty.add(`${range}/${leaf}`);
   }
@@ -196,7 +196,7 @@ export class TreeKeeper {
     else this.changedAhead = null;
   }
 
-  /** Handles a page that could not be read. `resume` tries again, unless the page was a scrub's. */
+  /** Handles a failed disk scan. `resume` tries again, unless the scan was a periodic scrub's. */
   onScanFailed(id: number): void {
     if (id === this.checking?.scan) {
       const { range, first, isWhole } = this.checking;
@@ -234,7 +234,7 @@ export class TreeKeeper {
     if (this.checking !== null) return;
     const [unread] = this.unread;
     if (unread !== undefined) this.checkWhole(unread, out);
-    // A dirty leaf of a range that is no longer owned begins no check, so the loop tries the next.
+    // A leaf of a range that is no longer owned is not reread, so the loop tries the next leaf.
     for (const dirty of this.dirty) {
       if (this.checking !== null) return;
       this.dirty.delete(dirty);

@@ -8,10 +8,10 @@
  * finds to be a new owner in a later series (`Placement.isRenumbered`).
  */
 
-/** The number of slots in a series. A range never has this many owners. */
+/** How many numbers each series of owner slots has. A range never has this many owners. */
 const SERIES_LENGTH = 1_024;
 
-/** Returns the series of a range's slots. All slots of one range are in the same series. */
+/** Returns which numbering (series) a range's owner slots use. All of them use the same one. */
 export function seriesOf(slots: readonly number[]): number {
   return Math.floor((slots[0] ?? 0) / SERIES_LENGTH);
 }

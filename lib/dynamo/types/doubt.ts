@@ -1,29 +1,29 @@
-/** Ranges in doubt as plain data, which nodes store and exchange. See `recovery/doubts.ts`. */
+/** What nodes store and exchange about ranges that may lack writes. See `recovery/doubts.ts`. */
 import type { Interval } from "../ring/ownership.ts";
 import type { PeerLife } from "./life.ts";
 
-/** A disk that went missing, named by the last life that is known of it. */
+/** A disk that went missing, named by its last known directory id, boot and count of changes. */
 export interface MissingDisk extends PeerLife {
-  /** True once the disk has returned and has handed its records on, or has joined a restore. */
+  /** True once the missing disk has handed its records to their owners, or joined a restore. */
   readonly isBack?: true;
 }
 
 /** Disks that were missing at the same time, and the ranges that may lack writes as a result. */
 export interface RangeDoubt {
   readonly id: string;
-  /** The doubt's threshold: the doubt lasts while disks of at least `w` nodes are missing. */
+  /** The ranges stay in doubt while the disks of at least this many nodes are missing. */
   readonly w: number;
   readonly disks: readonly MissingDisk[];
   readonly ranges: readonly Interval[];
   /**
-   * The version of `ranges`. Only the node that raised the doubt adds ranges, and it raises the
-   * version each time, so a merge can keep the ranges of the higher version.
+   * The version of `ranges`. Only the node that first declared them in doubt adds ranges, and it
+   * raises the version each time, so a merge can keep the ranges of the higher version.
    */
   readonly version: number;
 }
 
 export interface DoubtRecord {
   readonly open: readonly RangeDoubt[];
-  /** The ids of doubts that have ended, kept so that a lagging peer cannot reopen them. */
+  /** The ids of entries that have left `open`, kept so that a lagging peer cannot reopen them. */
   readonly ended: readonly string[];
 }

@@ -28,7 +28,7 @@ export interface ListReply {
 
 export interface ListedSlice extends Span {
   readonly answerers: readonly NodeId[];
-  /** True if the slice may have further keys on a disk that was not read. */
+  /** True if this span of the listing may have further keys on a disk that was not read. */
   readonly isInDoubt: boolean;
 }
 
@@ -49,7 +49,7 @@ export type KeyVersions = readonly [key: string, siblings: Siblings];
 
 export interface SliceReply {
   readonly status: "slice";
-  /** All of the replica's keys with the prefix from `start` to `end`, and perhaps some beyond. */
+  /** The replica's keys that have the prefix: all from `start` to `end`, perhaps some beyond. */
   readonly entries: readonly KeyVersions[];
   readonly end: Span["end"];
   /** The number of records that the replica has read for this reply, with or without the prefix. */

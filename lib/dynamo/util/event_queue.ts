@@ -27,7 +27,6 @@ export class EventQueue<T> {
     return this.count;
   }
 
-  /** The time of the next item; undefined if the queue is empty. */
   get nextAt(): number | undefined {
     return this.count === 0 ? undefined : this.moments[0];
   }
@@ -44,7 +43,6 @@ export class EventQueue<T> {
     this.insert(at, EARLY + order, item);
   }
 
-  /** Removes and returns the next item; undefined if the queue is empty. */
   pop(): T | undefined {
     if (this.count === 0) return undefined;
     const { slots, items } = this;

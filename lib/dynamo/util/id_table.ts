@@ -9,7 +9,6 @@
  */
 
 const CAPACITY_MIN = 16;
-/** The id that marks a free slot. */
 const FREE = 0;
 
 /** A map whose keys are ids, which must be integers above 0. */
@@ -48,7 +47,6 @@ export class IdTable<T> {
     return true;
   }
 
-  /** Removes the id and returns its value; undefined if the id is not in the table. */
   take(id: number): T | undefined {
     const slot = this.slotOf(id);
     const taken = this.values[slot];
