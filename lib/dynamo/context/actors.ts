@@ -3,7 +3,6 @@ import type { Boot } from "../types/boot.ts";
 import type { Actor } from "../versions/clock.ts";
 
 export class Actors {
-  /** All actors of this boot begin with this prefix. */
   private readonly prefix: string;
   private drawn = 0;
   /** Actors are numbered from 1. An actor with a number up to `retired` issues no more dots. */
@@ -13,7 +12,7 @@ export class Actors {
     this.prefix = `${self}/${dataId}/${incarnation}-${bootNumber.toString(36)}.`;
   }
 
-  /** Returns a new actor. Its incarnation and boot number set it apart from other boots' actors. */
+  /** Returns a new name under which to number writes. No other boot uses the same name. */
   next(): Actor {
     this.drawn++;
     return `${this.prefix}${this.drawn}`;

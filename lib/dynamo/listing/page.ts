@@ -6,7 +6,10 @@ import { type Micros, MICROS_PER_MS } from "../types/ids.ts";
 import type { ListedSlice, ListReply, ListRequest } from "../types/listing.ts";
 import type { KeyPlace } from "../types/records.ts";
 
-/** A page reads no further slice once it has examined this many records, even if none matched. */
+/**
+ * A page of a key listing reads no further slice of the ring once it has examined this many
+ * records, even if none matched.
+ */
 const WORK_MAX = 10_000;
 /**
  * A slice counts as at least this many examined records, which is about what its calls cost.
@@ -15,14 +18,13 @@ const WORK_MAX = 10_000;
 const SLICE_WORK_MIN = 32;
 
 export class Page {
-  /** The position at which the next slice starts; null once the top of the ring is reached. */
+  /** The ring position at which the listing continues; null once the ring's top is reached. */
   next: Position | null;
   private readonly keys: string[] = [];
   private readonly slices: ListedSlice[] = [];
   private work = 0;
 
   constructor(
-    /** The id of the client's request. */
     readonly id: number,
     readonly request: ListRequest,
     readonly options: ResolvedOptions,

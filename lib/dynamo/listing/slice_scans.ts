@@ -24,13 +24,13 @@ const SLICE_KEYS = 96;
 const SCANS_MAX = 64;
 
 type Scanned = Event & { kind: "scanned" };
-/** Who gets the result of a slice's scan: a peer's request, or this node's own conversation. */
+/** Who gets the keys that a scan finds: a peer's request, or a listing run by this node. */
 export type Asker = { readonly request: number } | { readonly conversation: number };
 
 interface Scan {
   readonly asker: Asker;
   readonly request: SliceRequest;
-  /** The range's register, as text, when the scan began. If it changes, the scan restarts. */
+  /** The range's bounds, owners and epoch when the scan began. A change restarts the scan. */
   readonly register: string;
   readonly end: Span["end"];
   readonly startedAt: Micros;
@@ -109,8 +109,8 @@ export class SliceScans {
     const { asker, request } = scan;
     const error = this.whyRefused(request);
     if (error !== null) return this.refuse(scan, error);
-    // If the range's register has changed, the scan begins again. This node may have given up part
-    // or all of the range meanwhile, and dropped those records.
+    // If the range's owners, bounds or epoch have changed, the scan begins again. This node may
+    // have given up part or all of the range meanwhile, and dropped those records.
     if (scan.register !== this.node.ownership.registerNameAt(request.start)) {
       return this.begin(asker, request);
     }

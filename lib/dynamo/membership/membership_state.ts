@@ -16,9 +16,9 @@ export interface MemberEntry {
    */
   readonly removedData?: readonly string[];
   /**
-   * Set when an initial member writes its data directory or `epochsFrom` into its otherwise
-   * unchanged entry, and kept if that member leaves or is removed. With this flag, the member's
-   * address is taken from the configuration of the present start, not from the entry.
+   * Set when a member from the initial configuration only adds its data directory or `epochsFrom`
+   * to its membership entry, and kept if that member leaves or is removed. With this flag, the
+   * member's address is taken from the configuration of the present start, not from the entry.
    */
   readonly asInitial?: true;
   /**
@@ -28,9 +28,9 @@ export interface MemberEntry {
    */
   readonly tokens?: readonly Position[];
   /**
-   * The lowest epoch that the node may begin as a register writer; absent if there is no such
-   * bound. The bound is set when the node joins again, or its disk was replaced or rolled back. It
-   * never goes down. See `epochs.ts`.
+   * The lowest epoch that the node may give to a range's new list of owners; absent if there is no
+   * such bound. The bound is set when the node joins again, or its disk was replaced or rolled
+   * back. It never goes down. See `epochs.ts`.
    */
   readonly epochsFrom?: number;
 }
@@ -46,21 +46,21 @@ export interface MembershipState {
    * nodes can tell old copies of records from new ones: see `repair/reaping.ts`.
    */
   readonly era?: number;
-  /** The cluster's restores; absent if there was none. A merge ignores them without `era`. */
+  /** The cluster's restores from snapshots, if any. A merge ignores them if `era` is absent. */
   readonly restored?: Restored;
 }
 
 /** The restores of all disks that a cluster has gone through: see `recovery/restore.ts`. */
 export interface Restored {
-  /** The era with which the last restore began. This era also names the timeline. */
+  /** The era of reaping at which the last restore began. It names the history since then. */
   readonly era: number;
   readonly names: readonly string[];
   /**
-   * The snapshots that the last restore lacked because their nodes started on empty disks. Each is
-   * written as `node/dataId`.
+   * The snapshots that were missing from the last restore of all disks, because their nodes started
+   * on empty disks. Each is written as `node/dataId`.
    */
   readonly absent: readonly string[];
-  /** When the node that wrote this record took the restore's era. Older releases record no time. */
+  /** When the node that wrote this record stored the restore. Older releases record no time. */
   readonly atMs?: number;
   /** The disks that took part in the last restore. Older releases do not record them. */
   readonly disks?: readonly RestoredDisk[];
@@ -76,42 +76,45 @@ export interface RestoredDisk {
 /** What a node stores of the membership and of its own recovery, in a single write. */
 export interface MembershipDocument {
   readonly state: MembershipState;
-  /** This node's marks on ranges that it has fenced, or has copied as a receiver. */
+  /** The ranges that this node has promised to stop serving, or has copied to take them over. */
   readonly marks: readonly LocalMark[];
-  /** The latest life that this node knows of each other member; absent if it knows none. */
+  /** Each other member's latest known start and disk state; absent if this node knows none. */
   readonly peers?: readonly PeerLife[];
-  /** The starts of the ranges that were never complete on this disk: see `recovery/holdings.ts`. */
+  /**
+   * The starts of the ranges for which this disk was never known to have all the data: see
+   * `recovery/holdings.ts`.
+   */
   readonly neverComplete?: readonly Position[];
   /**
    * The disks of owners that have left or were removed without a successor. They are listed until
    * this node has copied the affected ranges again from the remaining owners.
    */
   readonly unreplaced?: readonly MissingDisk[];
-  /** Set while the disk is new and has yet to learn the cluster's era: see `recovery/trust.ts`. */
+  /** Set until a new disk learns the cluster's era of reaping: see `recovery/trust.ts`. */
   readonly blank?: true;
-  /** During a refill, the last known life of the disk that this disk replaces. */
+  /** While this disk is refilled from peers, the last known state of the disk that it replaces. */
   readonly replaced?: Life;
-  /** The boot numbers of this node's lives whose data this disk was found to lack. */
+  /** The boot numbers of this node's earlier starts whose data this disk was found to lack. */
   readonly olderThan?: readonly number[];
-  /** The cluster's record of ranges in doubt and their missing disks: see `recovery/doubts.ts`. */
+  /** The cluster's record of possible data loss from missing disks: see `recovery/doubts.ts`. */
   readonly doubts?: DoubtRecord;
   /**
-   * The time from which this node holds the eras back for `tombstoneGraceMs`, so that missing disks
-   * can still return. `Recovery.returnedAt` says when the time is set.
+   * The time from which this node delays reaping for `tombstoneGraceMs`, so that missing disks can
+   * still return. `Recovery.returnedAt` says when the time is set.
    */
   readonly returnedAt?: Micros;
-  /** The name of a restore whose era this disk has stored, while other disks may lack that era. */
+  /** The name of a restore from snapshots that this disk has stored, while others may lack it. */
   readonly unfinishedRestore?: string;
 }
 
 type Past = { readonly restored?: Restored | undefined } | undefined;
 
-/** Returns the era that began the last restore, or 0 if none did: see `recovery/timelines.ts`. */
+/** Returns the era that identifies the last restore, or 0 if none: see `recovery/timelines.ts`. */
 export function timelineOf(known: Past): number {
   return known?.restored?.era ?? 0;
 }
 
-/** True if the state includes a restore with this name, and so has taken that restore's era. */
+/** True if the state has recorded a restore from snapshots under this name. */
 export function hasName(known: Past, name: string): boolean {
   return known?.restored?.names.includes(name) === true;
 }

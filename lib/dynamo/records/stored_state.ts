@@ -16,9 +16,9 @@ export function isSame(record: StoredRecord, digest: TreeHash | undefined): bool
 }
 
 /**
- * Returns the record's actor if it may still be used once the siblings are replaced by `after`.
- * Returns undefined if `after` has forgotten the actor's highest counter, because the actor would
- * then issue a dot a second time.
+ * Returns the actor under which this node numbers the record's writes, if it may still be used once
+ * the siblings are replaced by `after`. Returns undefined if `after` has forgotten the actor's
+ * highest counter, because two writes would then get the same number.
  */
 export function actorAfter({ siblings, actor }: StoredRecord, after: Siblings): Actor | undefined {
   if (actor === undefined) return undefined;
@@ -36,7 +36,7 @@ export function withSiblings(
   return hintFor === undefined ? record : { ...record, hintFor };
 }
 
-/** Returns the record, marked as lost if it has no version. */
+/** Returns the record. If it has no version, it is marked to say that the key's data was lost. */
 export function markedIfEmpty(record: StoredRecord): StoredRecord {
   return record.siblings.length > 0 || record.isLost ? record : { ...record, isLost: true };
 }

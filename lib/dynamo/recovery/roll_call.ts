@@ -32,50 +32,51 @@ type State =
 export class RollCall {
   private current: State = { name: "idle" };
   /**
-   * The members that have answered a boot check since this node's start, in any state of the roll
-   * call. The set is kept when the roll call opens again, and loses only nodes that cease to be
-   * members. The answers to a suspect or abandoned disk go to its inquiry instead (`disk_age.ts`).
+   * The members that have answered a boot check, this node's question about its disk, since the
+   * node's start and in any state of the roll call. The set is kept when the roll call opens again,
+   * and loses only nodes that cease to be members. The answers to a suspect or abandoned disk go to
+   * its inquiry instead (`disk_age.ts`).
    */
   private readonly heard = new Set<NodeId>();
-  /** True once the roll call has any answer, even that of a former member, which `heard` omits. */
+  /** True once any node, even a former member, has answered the roll call about this disk. */
   private hasAnyAnswer = false;
 
   get state(): State["name"] {
     return this.current.name;
   }
 
-  /** True if the roll call has begun and is not closed, whether or not clients wait for it. */
   get isUnderWay(): boolean {
     return this.state === "open" || this.state === "blocking";
   }
 
-  /** The latest time until which clients wait for the roll call; null if they are not waiting. */
+  /** The latest time until which clients wait for peers to check this disk; null if none wait. */
   get blocksUntil(): Micros | null {
     return this.current.name === "blocking" ? this.current.until : null;
   }
 
   // Transitions -----------------------------------------------------------------------------------
 
-  /** Begins the roll call, or opens a closed one again. Does nothing if it is under way. */
+  /** Begins or reopens the roll call about this node's disk. Does nothing if it is under way. */
   open(): void {
     if (!this.isUnderWay) this.current = { name: "open" };
   }
 
   /**
-   * Makes clients wait for the roll call, at most until `until`. Only a node's start calls this.
+   * Makes clients wait, at most until `until`, for the peers' answers about this node's disk. Only
+   * a node's start calls this.
    */
   block(until: Micros): void {
     assert(this.state === "open", "clients wait only for an open roll call");
     this.current = { name: "blocking", until };
   }
 
-  /** Ends the clients' wait for the roll call, although some answers are still missing. */
+  /** Ends the clients' wait, although some peers have yet to answer about this node's disk. */
   unblock(): void {
     assert(this.state === "blocking", "only a wait that has begun ends");
     this.current = { name: "open" };
   }
 
-  /** Ends the roll call because all peers have answered. That also ends the clients' wait. */
+  /** Ends the roll call and any wait of clients, as all peers have answered about this disk. */
   close(): void {
     assert(this.isUnderWay, "only a roll call that is under way is closed");
     this.current = { name: "closed" };
@@ -84,16 +85,17 @@ export class RollCall {
   // Answers ---------------------------------------------------------------------------------------
 
   /**
-   * Records that some node has answered a boot check. Call this before merging that node's view,
-   * or `DiskAge.learnable` may drop the view's era.
+   * Records that some node has answered about this node's disk. Call this before merging that
+   * node's view of the membership, or `DiskAge.learnable` may drop the view's era.
    */
   noteAnswer(): void {
     this.hasAnyAnswer = true;
   }
 
   /**
-   * Records that a member has answered a boot check. Call this after merging the peer's view of the
-   * membership, because only the merged view shows whether the peer is still a member.
+   * Records that a member has answered this node's question about its disk. Call this after merging
+   * the peer's view of the membership, because only the merged view shows whether the peer is still
+   * a member.
    */
   noteMember(peer: NodeId): void {
     this.heard.add(peer);
@@ -111,7 +113,6 @@ export class RollCall {
     return [...this.heard].toSorted();
   }
 
-  /** Returns the nodes among `peers` that have not answered a boot check yet. */
   unheardOf(peers: readonly NodeId[]): NodeId[] {
     return peers.filter((peer) => !this.heard.has(peer));
   }

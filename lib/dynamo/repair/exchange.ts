@@ -35,7 +35,7 @@ interface Listing {
   readonly leaves: readonly number[];
   readonly theirs: Map<string, TreeHash>;
   readonly own: Map<string, TreeHash>;
-  /** The number of sides (this node and the peer) that have not listed their last page yet. */
+  /** How many of the sides (this node and the peer) have yet to list their last page of keys. */
   open: number;
 }
 
@@ -52,14 +52,14 @@ export class Exchange {
   /** The number of key repairs that have begun and not ended. */
   repairing = 0;
   listing: Listing | null = null;
-  /** The ranges of each group, by group number. Set only until the groups' roots are compared. */
+  /** The ranges under each combined Merkle root, by group. Set only until those are compared. */
   private groups: ReadonlyMap<number, readonly number[]> | null = null;
   /** The ranges of each group whose combined root differs. Their own roots are yet to be sent. */
   private toCompare: (readonly number[])[] = [];
   private fruitless: readonly number[] = [];
   private range: number | null = null;
   private level = 0;
-  /** The depth of the current range's tree. `onChildren` sets `depth` and `leaves`. */
+  /** The depth of the Merkle tree being compared. `onChildren` sets `depth` and `leaves`. */
   private depth = 0;
   private leaves = 0;
   /** Tree nodes at `level` that differ, and whose children have yet to be requested. */

@@ -10,22 +10,22 @@ import { refusal } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { ExchangeTurns } from "./exchange_turns.ts";
 
-/** An order for exchanges is refused if this many orders are queued. Operators send few orders. */
+/** An operator's request to compare trees is refused if this many requests are queued. */
 const ORDERS_MAX = 16;
 
 interface Order {
   readonly request: number;
   /** The ranges to compare, or null for all ranges that this node shares with each peer. */
   readonly ranges: readonly number[] | null;
-  /** The peers whose exchange has not begun yet. */
+  /** The peers with which this node has not yet begun to compare trees. */
   readonly peers: NodeId[];
   readonly exchanges: ExchangeReport[];
   readonly unreachable: NodeId[];
-  /** The id of the exchange that is running for this order; null if there is none. */
+  /** The id of the tree comparison that is running for this order; null if there is none. */
   exchange: number | null;
 }
 
-/** The part of `AntiEntropy` that orders use to run their exchanges. */
+/** The part of `AntiEntropy` that is needed to compare trees at an operator's request. */
 interface TreeComparison {
   paused: boolean;
   readonly turns: ExchangeTurns;
@@ -72,8 +72,8 @@ export class ExchangeOrders {
   }
 
   /**
-   * Returns the range that an order names, or null if the order is for all ranges. Refuses the
-   * request and returns undefined if the range does not exist or this node does not own it.
+   * Returns the range that an operator wants compared, or null for all ranges. Refuses the request
+   * and returns undefined if the range does not exist or this node does not own it.
    */
   private rangesOf(
     request: number,
@@ -108,7 +108,7 @@ export class ExchangeOrders {
     return this.orders[0]?.exchange === exchange;
   }
 
-  /** Continues the orders after any exchange has ended. An ordered exchange's report is kept. */
+  /** Keeps an ended exchange's report if an operator ordered it, and continues the orders. */
   onOver(exchange: number, report: ExchangeReport): void {
     const [order] = this.orders;
     if (order === undefined) return;
@@ -119,7 +119,7 @@ export class ExchangeOrders {
     this.pump();
   }
 
-  /** Begins the first order's next exchange if it can, and answers the orders that are done. */
+  /** Begins the next exchange that an operator ordered, if it can, and answers finished orders. */
   pump(): void {
     const { node, antiEntropy } = this;
     for (let order = this.orders[0]; order !== undefined; order = this.orders[0]) {
@@ -135,7 +135,7 @@ export class ExchangeOrders {
         order.unreachable.push(peer);
       } else {
         const exchange = antiEntropy.begin(peer, order.ranges);
-        // Another exchange is running, or the trees are not ready. `onOver` or a tick tries again.
+        // Another tree comparison runs, or the trees are not ready. `onOver` or a tick tries again.
         if (exchange === null) return;
         order.peers.shift();
         order.exchange = exchange;

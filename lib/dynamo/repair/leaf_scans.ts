@@ -20,7 +20,7 @@ export class LeafScans {
 
   constructor(private readonly node: NodeContext) {}
 
-  /** Begins to read a page. Returns false if no leaves are given or the range has no tree here. */
+  /** Begins to read a page of keys. Returns false if `scan` has no leaves or its tree is absent. */
   begin(scan: LeafScan): boolean {
     const { knobs, out, trees } = this.node;
     const tree = trees.tree(scan.grid, scan.range);

@@ -39,25 +39,26 @@ import { hexOf, recordDigest, type TreeHash } from "./merkle.ts";
 import { ReapAnswers } from "./reap_answers.ts";
 
 /**
- * The number of eras between a round's ask step and its mark step. Suppose that the ask step ends
- * in era 7. A member may be one era ahead, so an older copy that is in transit was read in era 8 at
- * the latest. Such a copy is still accepted in era 9, and is rejected from era 10 on.
+ * How far the era, the cluster's counter for reaping, must rise between a round's ask step and its
+ * mark step. Suppose that the ask step ends in era 7. A member may be one era ahead, so an older
+ * copy that is in transit was read in era 8 at the latest. Such a copy is still accepted in era 9,
+ * and is rejected from era 10 on.
  */
 const ERAS_TO_WAIT = 3;
-/** The minimum length of an era, in ms per peer. Each era costs one call to every peer. */
+/** The minimum length of an era of reaping, in ms per peer. Each era costs a call to each peer. */
 const ERA_MS_PER_MEMBER = 10;
 
 /** A batch of keys that have passed the ask step of reaping, and wait for the mark step. */
 interface Round {
   readonly keys: ReadonlyMap<string, TreeHash>;
-  /** The `planVersion` (a digest of the members and their tokens) under which the ask was sent. */
+  /** A digest of the members and their tokens (`planVersion`) when these keys' reaping began. */
   readonly plan: string;
   /**
-   * The era from which the round's wait is counted: the highest era in the answers to the ask, or
-   * this node's era at the last answer if that is higher.
+   * The era from which these keys' wait to be reaped is counted: the highest era in the members'
+   * answers to `reap.ask`, or this node's era at the last answer if that is higher.
    */
   readonly era: number;
-  /** Each member's own name for the round, which the mark step sends back to that member. */
+  /** Each member's own name for this batch of keys, which `reap.mark` sends back to that member. */
   readonly names: ReadonlyMap<NodeId, string>;
 }
 
@@ -71,9 +72,9 @@ export class ReapCall {
     readonly step: "ask" | "mark" | "drop",
     readonly plan: string,
     readonly era: number,
-    /** In an ask step, the keys to be reaped, with their records' digests. Otherwise empty. */
+    /** The keys to be reaped, with their records' digests. Empty unless `step` is `ask`. */
     readonly keys: ReadonlyMap<string, TreeHash>,
-    /** In a mark step, the rounds whose wait is over. Otherwise empty. */
+    /** The batches of keys whose wait to be reaped is over. Empty unless `step` is `mark`. */
     readonly rounds: readonly Round[],
     readonly waiting: Set<NodeId>,
   ) {}
@@ -89,12 +90,11 @@ export class Reaping {
   private cursor: KeyPlace | null = null;
   /** The number of pages that the current search for tombstones may still read. */
   private pagesLeft = 0;
-  /** The keys that the scan has found for the next round, with their records' digests. */
+  /** The keys that the scan has found to be reaped next, with their records' digests. */
   private found = new Map<string, TreeHash>();
-  /** The keys that are in an ask step or a waiting round. The scan skips these keys. */
+  /** The keys that are being asked about or wait to be reaped. The scan skips these keys. */
   private readonly underWay = new Set<string>();
   private rounds: readonly Round[] = [];
-  /** True while the timer for the next era is set. */
   private isWaiting = false;
   /**
    * The last era that every member has confirmed as durable, and the *plan* (the members and their
@@ -127,8 +127,9 @@ export class Reaping {
   }
 
   /**
-   * Sends the next mark step, which may raise the era, and continues an unfinished pass over the
-   * disk. The era timer is set again only while a round of reaping waits for its mark step.
+   * Handles the timer that paces reaping: sends the next `reap.mark`, which may raise the era, and
+   * continues an unfinished pass over the disk. The timer is set again only while keys wait for
+   * their mark step.
    */
   onEra(): void {
     this.markNext();
@@ -147,7 +148,7 @@ export class Reaping {
     return Math.max(knobs.timeoutsPerEra * timeoutMs, ERA_MS_PER_MEMBER * peers.length);
   }
 
-  /** True if all peers seem up. The ask and mark steps need an answer from every member. */
+  /** True if all peers seem up. Reaping a tombstone needs answers from every member. */
   private get canAskAll(): boolean {
     const { node } = this;
     return node.peers.every((peer) => node.liveness.isUp(peer));
@@ -161,8 +162,9 @@ export class Reaping {
   }
 
   /**
-   * Scans the next page of the disk for tombstones. Does nothing if a scan or an ask step is open,
-   * the disk is busy, a peer seems down, or the limit of pages or of waiting rounds is reached.
+   * Scans the next page of the disk for tombstones. Does nothing if a scan is open, the members are
+   * being asked about earlier tombstones, the disk is busy, a peer seems down, or the limit of
+   * pages or of waiting rounds is reached.
    */
   private look(): void {
     const { node } = this;
@@ -233,10 +235,10 @@ export class Reaping {
   }
 
   /**
-   * Raises the era if every member has confirmed the present one, and sends `reap.mark` to all
-   * members. The request also spreads the era and collects its confirmations, so it is sent even if
-   * no round has waited long enough. An era lasts at least one timeout, so the previous `reap.mark`
-   * has been answered or has reached its timeout.
+   * Raises the era, the counter for reaping, if every member has confirmed its present value, and
+   * sends `reap.mark` to all members. The request also spreads the era and collects its
+   * confirmations, so it is sent even if no round has waited long enough. An era lasts at least one
+   * timeout, so the previous `reap.mark` has been answered or has reached its timeout.
    *
    * Does nothing if no round waits, a peer seems down, or a missing disk may still return.
    */
@@ -319,7 +321,7 @@ export class Reaping {
     for (const key of call.keys.keys()) this.underWay.delete(key);
   }
 
-  /** Ends the ask step. The keys that no member has refused wait for the mark step as a round. */
+  /** Ends reaping's first step. The keys that no member has refused wait for the mark step. */
   private onAsked({ replies, keys, plan }: ReapCall): void {
     const names = new Map<NodeId, string>();
     let { era } = this.node.membership;
@@ -341,19 +343,20 @@ export class Reaping {
   }
 
   /**
-   * Ends the mark step: notes the era as confirmed, and drops the keys that no member has refused.
+   * Ends reaping's mark step: notes that all members have stored the era, and has the owners drop
+   * the keys that no member has refused.
    */
   private onMarked({ replies, rounds, plan, era }: ReapCall): void {
     const { node } = this;
-    // Peers confirm an era only once it is durable, but this node answers its own request at once.
-    // If this node's disk does not have the era yet, the next era timer repeats the mark step.
+    // Peers confirm an era, the counter for reaping, only once it is durable, but this node answers
+    // itself at once. If its disk lacks the era, the next era timer repeats the mark step.
     if (node.out.guard("era-unsaved", (node.registry.durable.state.era ?? 0) < era)) return;
     this.reached = { era, plan };
     for (const round of rounds) {
       const left = new Map(round.keys);
       for (const [member, name] of round.names) {
         const answer = replies.get(member)?.rounds.find(([each]) => each === name);
-        // If a member has forgotten the round, as after a restart, no key of the round is dropped.
+        // If a member has forgotten this round of reaping, as after a restart, no key is dropped.
         const refused = answer === undefined ? [...left.keys()] : answer[1];
         for (const key of refused) left.delete(key);
       }

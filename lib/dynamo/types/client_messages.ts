@@ -58,7 +58,6 @@ export interface ReplicaTrace {
   readonly answeredUs?: number;
   /** For a read, the dots of the versions that the replica returned. */
   readonly dots?: readonly (readonly [string, number])[];
-  /** The reason for the outcome `failed`. */
   readonly reason?: string;
 }
 

@@ -10,7 +10,10 @@ export const GUARDS = [
   // Versions and requests -------------------------------------------------------------------------
   /** Keeps an actor from issuing a dot twice when the disk may lack the actor's last dots. */
   "actor-retired",
-  /** Keeps a dropped record's actor from being reused by a write that has not seen all its dots. */
+  /**
+   * Keeps a write from reusing a dropped record's actor (the coordinator's name in the clock),
+   * unless the write has seen all of that actor's writes to the key.
+   */
   "actor-unseen",
   /** Keeps a late duplicate of a forwarded write from being carried out a second time. */
   "forward-forgotten",
@@ -46,11 +49,11 @@ export const GUARDS = [
   "orphan-in-use",
 
   // Moving a range --------------------------------------------------------------------------------
-  /** Keeps a range's sender from serving the range after the receiver's last copy. */
+  /** Keeps a range's old owner from serving it after the new owner has made its final copy. */
   "fenced",
-  /** Keeps a receiver's last copy from missing a write that the sender is still storing. */
+  /** Keeps a new owner's final copy from missing a write that the old owner is still storing. */
   "fence-during-write",
-  /** Keeps a quorum from counting both an owner and its successor, as only one keeps its copy. */
+  /** Keeps a quorum from counting both a range's old and new owner, as only one keeps its copy. */
   "slot-counted",
   /** Keeps a read from counting a former owner, which may lack writes or have dropped its copy. */
   "read-at-non-owner",
@@ -64,16 +67,16 @@ export const GUARDS = [
   "other-epoch",
   /** Keeps a transfer from listing keys on one disk and fetching them from an emptier disk. */
   "source-restarted",
-  /** Keeps a receiver from inheriting a slot from a disk that lacks some of the slot's writes. */
+  /** Keeps a new owner from taking a range over from a disk that may have lost writes. */
   "source-untrusted",
   /**
    * Keeps an owner from supplying a transfer that it has not heard of. Such an owner might go on
    * reaping the range's tombstones, or acknowledging writes together with a removed node.
    */
   "source-unaware",
-  /** Keeps a register writer whose disk was replaced from beginning the same epoch twice. */
+  /** Keeps a node whose disk was replaced from giving two lists of owners the same epoch number. */
   "writer-unsure",
-  /** Keeps a removed register writer's successor from repeating an epoch of the removed node. */
+  /** Keeps a new list of owners from getting an epoch number that a removed node has used. */
   "writer-removed",
   /** Keeps a quorum from counting the copy of a removed node. */
   "answer-of-removed",
@@ -89,41 +92,41 @@ export const GUARDS = [
   "disk-replaced",
   /** Keeps a backup from being taken for the node's latest disk. */
   "disk-rolled-back",
-  /** Keeps a backup's life from replacing the later life by which peers can expose the backup. */
+  /** Keeps peers from forgetting a node's latest disk when the node restarts on a backup. */
   "life-unconfirmed",
-  /** Keeps a replica from answering a peer's read from an unconfirmed or unfilled disk. */
+  /** Keeps a replica from answering a peer's read from a disk that may have lost writes. */
   "disk-untrusted",
-  /** Keeps a coordinator from counting its own disk while the disk is unconfirmed or unfilled. */
+  /** Keeps a read from counting the coordinator's own disk if that disk may have lost writes. */
   "own-disk-untrusted",
-  /** Keeps a listing from counting a disk that is unconfirmed or not yet refilled. */
+  /** Keeps a listing of keys from counting a disk that may have lost writes. */
   "listed-disk-untrusted",
-  /** Keeps a read from counting a record that was loaded just before the disk's refill ended. */
+  /** Keeps a read from counting a record loaded just before the disk got its lost data back. */
   "read-before-refill",
-  /** Keeps an unconfirmed disk from answering an R = 1 read that promises the latest write. */
+  /** Keeps a possibly stale disk from answering an R = 1 read that promises the latest write. */
   "strict-read-alone",
-  /** Keeps a restarted node from serving a range that it gave away while on another disk. */
+  /** Keeps a node on an old or empty disk from serving a range that it has already given away. */
   "ranges-unknown",
-  /** Keeps a refill from ending before it has copied from every owner that may have a write. */
+  /** Keeps a node that copies a range again from skipping an owner that may have a write. */
   "sources-left",
-  /** Keeps a refill from copying from a restarted node before peers could expose it as a backup. */
+  /** Keeps a node from refilling its disk from a restarted peer that may be on an old backup. */
   "source-unconfirmed",
-  /** Keeps a node that turns out to run on a backup from forgetting its peers' missing disks. */
+  /** Keeps a node that turns out to run on a backup from forgetting that peers lost disks too. */
   "backup-copied",
-  /** Keeps a refill from missing an acknowledged write that its source is still storing. */
+  /** Keeps a disk's refill from missing an acknowledged write that a peer is still storing. */
   "source-storing",
   /** Keeps empty disks that copy a range from each other from calling the range complete. */
   "source-empty",
-  /** Keeps a node from serving a range whose fence it has lost with its disk. */
+  /** Keeps a node from serving a range when its lost disk held a promise to stop serving it. */
   "fences-lost",
-  /** Keeps the possible loss of a write on W missing disks from going unreported. */
+  /** Keeps the possible loss of a write from going unreported when W disks have gone missing. */
   "disks-missing",
-  /** Refuses a delete without a context in a range in doubt, as a returning disk could undo it. */
+  /** Keeps a missing disk that returns from undoing a delete that was made without a context. */
   "delete-in-doubt",
-  /** Keeps a doubt from ending while the returned disk still has the only copy of a write. */
+  /** Keeps a warning of data loss from ending while a returned disk has a write's only copy. */
   "not-handed-back",
-  /** Keeps a refilled backup from being taken for the missing disk, which would end the doubt. */
+  /** Keeps a backup from passing for a missing disk, which would end the warning of data loss. */
   "not-the-missing-disk",
-  /** Holds the eras back, so that a missing disk with the only copy of a write stays usable. */
+  /** Delays the reaping of tombstones, so a missing disk with a write's only copy stays usable. */
   "disk-may-return",
 
   // Reaping ---------------------------------------------------------------------------------------
@@ -135,7 +138,7 @@ export const GUARDS = [
   "reap-unread",
   /** Keeps a tombstone from being reaped while a transfer or a refill may still bring the value. */
   "reap-unsettled",
-  /** Keeps a node from reaping, or raising the era, without a member that it has not heard of. */
+  /** Keeps the reaping of tombstones from leaving out a member that this node has not heard of. */
   "reap-other-plan",
   /** Keeps a tombstone from being reaped while a message with the value would still be accepted. */
   "reap-too-early",
@@ -149,29 +152,38 @@ export const GUARDS = [
   "drop-of-changed",
   /** Keeps owners that drop a tombstone at different times from copying it back to each other. */
   "tombstone-dropped",
-  /** Keeps a member from falling two eras behind, which would make its disk look outdated. */
+  /**
+   * Keeps the era, the cluster's counter for reaping tombstones, from getting two ahead of a
+   * member, which would make that member's disk look outdated.
+   */
   "era-unconfirmed",
-  /** Keeps a crash from taking a member back to an era that it has confirmed to be over. */
+  /** Keeps a crash from undoing a member's confirmation of an era, the counter for reaping. */
   "era-unsaved",
   /** Keeps a late write, hint or repair from bringing back a value whose tombstone was reaped. */
   "copy-outdated",
-  /** Keeps a read, repair or transfer from spreading a value fetched two or more eras ago. */
+  /** Keeps a late answer to a read, repair or transfer from bringing a deleted value back. */
   "answer-outdated",
   /** Keeps a backup from before a reaping from bringing deleted values back. */
   "disk-outdated",
-  /** Keeps an outdated backup from giving its records out before a peer has exposed it. */
+  /** Keeps an outdated backup from giving out its records before a peer has noticed its age. */
   "disk-withheld",
-  /** Keeps an outdated backup or a former member from adopting eras that would hide its age. */
+  /**
+   * Keeps an outdated backup or a former member from hiding its age by adopting later values of the
+   * era, the cluster's counter for reaping tombstones.
+   */
   "era-unchecked",
 
   // Restoring all disks ---------------------------------------------------------------------------
   /** Keeps a restore from going on before all members have started and agree on the membership. */
   "snapshots-awaited",
-  /** Keeps snapshots with another restore between them from being merged as one backup. */
+  /** Keeps a snapshot from before an earlier restore from being merged with one from after it. */
   "snapshot-unfit",
-  /** Keeps a restored node from serving, and so outdating the snapshots that lack the new era. */
+  /**
+   * Keeps a restored node from serving before all snapshots have recorded the restore. A snapshot
+   * that has not done so could then be rejected as outdated.
+   */
   "restore-unsaved",
-  /** Keeps a node from learning members or registers of the run that a restore has abandoned. */
+  /** Keeps a node from learning changes of members or range owners that a restore has undone. */
   "other-timeline",
   /** Keeps a disk that was left out of a restore from going on serving. */
   "disk-abandoned",

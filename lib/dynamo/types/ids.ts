@@ -6,7 +6,6 @@ export type Micros = number;
 
 export const MICROS_PER_MS = 1_000;
 
-/** A member and how to reach it. */
 export interface Member {
   readonly id: NodeId;
   /** The address at which the member serves REST and RPC, as `http://host:port`. */

@@ -13,7 +13,6 @@ export class Deadlines<T> {
     return this.queue.size;
   }
 
-  /** The time of the next deadline; undefined if there is none. */
   get next(): Micros | undefined {
     return this.queue.nextAt;
   }
