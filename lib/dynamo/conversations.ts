@@ -18,11 +18,11 @@ export interface Coordinator {
   readonly kind: string;
 }
 
-/** The requester that receives a conversation's outcome. */
+/** The requester that receives the outcome of a piece of work, such as a get. */
 export type Origin = Requester & {
   /**
-   * True if a delete without a context found a value when it read the key. The flag is kept in the
-   * origin because the delete's write may be forwarded to another node, which does not read again.
+   * True if a delete without a context found a value when it read the key. The flag stays with the
+   * requester, as the delete's write may be forwarded to another node, which does not read again.
    */
   readonly found?: boolean;
 };
@@ -42,11 +42,12 @@ export interface Conversation<C extends Coordinator = Coordinator> {
   readonly origin: Origin;
   readonly calls: number[];
   /**
-   * This node's era when the conversation began. A record that the conversation reads and then
-   * sends carries this era, so that old copies expire: see "Reaping tombstones" in docs/design.md.
+   * This node's era (the counter for reaping tombstones) when this work began. A record that the
+   * work reads and then sends carries this era, so that old copies expire: see "Reaping tombstones"
+   * in docs/design.md.
    */
   readonly era: number;
-  /** The size of the values that the conversation has received, and holds until it ends. */
+  /** The bytes of the values that replies have brought, which are held until this work ends. */
   bytes: number;
 }
 
@@ -54,7 +55,7 @@ export interface Call {
   readonly conversation: number;
   readonly to: NodeId;
   readonly sentAt: Micros;
-  /** The size of the values that the call has sent, which count as held until the call ends. */
+  /** The bytes of the values that the call has sent. They count as in use until the call ends. */
   readonly bytes: number;
   readonly debt: Debt;
 }
@@ -67,7 +68,6 @@ interface Signs {
   heardAt: Micros;
   /** The peer's latest delay: how long a reply took, or how long a late call had been open. */
   delayUs: Micros;
-  /** When `delayUs` was measured. */
   delayAt: Micros;
   /** The delay of the peer's quickest recent reply; 0 before the first reply. */
   quickestUs: Micros;
@@ -118,12 +118,12 @@ export class Conversations implements PeerView {
   private readonly open = new IdTable<Conversation>();
   private readonly calls = new IdTable<Call>();
   private readonly debts = new Map<NodeId, Debt>();
-  /** The total size of the values that open calls have sent and conversations have received. */
+  /** The bytes of the values that open calls have sent, or that unfinished work has received. */
   bytes = 0;
 
   constructor(private readonly membership: Members, private readonly bytesMax: number) {}
 
-  /** True if so few bytes are held that background work may have several records in flight. */
+  /** True if values in flight take so few bytes that background work may move several at once. */
   get hasRoom(): boolean {
     return this.bytes < this.bytesMax;
   }
@@ -148,14 +148,15 @@ export class Conversations implements PeerView {
   }
 
   /**
-   * True if `era` is at least two eras behind this node. A copy that was read so long ago may hold
-   * a value whose tombstone has been reaped: see "Reaping tombstones" in docs/design.md.
+   * True if `era` is at least two behind this node's era, the counter for reaping tombstones. A
+   * copy that was read so long ago may hold a value whose tombstone has been reaped: see "Reaping
+   * tombstones" in docs/design.md.
    */
   isOutdated(era = 0): boolean {
     return era < this.membership.era - 1;
   }
 
-  /** True if the open conversation began at least two eras ago, so its records are too old. */
+  /** True if the open work with this id began so long ago that its records could undo a delete. */
   hasOutdated(id: number): boolean {
     return this.isOutdated(this.open.get(id)?.era);
   }
@@ -164,7 +165,6 @@ export class Conversations implements PeerView {
     return this.open.has(id);
   }
 
-  /** Returns the open conversation with this id, if its coordinator is an instance of `type`. */
   find<C extends Coordinator>(
     id: number,
     type: abstract new (...args: never[]) => C,
@@ -182,7 +182,7 @@ export class Conversations implements PeerView {
     return false;
   }
 
-  /** Ends the conversation and its open calls. Later replies to those calls are ignored. */
+  /** Ends a piece of work, such as a get, and its open calls. Later replies to them are ignored. */
   end(id: number): void {
     const conversation = this.open.take(id);
     if (conversation === undefined) return;
@@ -198,12 +198,11 @@ export class Conversations implements PeerView {
     for (const [node, debt] of this.debts) this.forgetFormer(node, debt);
   }
 
-  /** Drops the statistics of a node if it is not a member and has no open call. */
   private forgetFormer(node: NodeId, { calls }: Debt): void {
     if (calls === 0 && !this.membership.isActive(node)) this.debts.delete(node);
   }
 
-  /** Counts the bytes of a reply's values as held until the conversation ends. */
+  /** Counts the bytes of a reply's values as in use until the work that asked for them ends. */
   keep(conversation: Conversation, bytes: number): void {
     conversation.bytes += bytes;
     this.bytes += bytes;

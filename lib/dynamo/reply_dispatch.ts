@@ -46,7 +46,7 @@ export class ReplyDispatch {
     handler.onReply(this.parts, conversation, reply, call.to);
   }
 
-  /** Merges the registers that a peer has sent with its refusal, such as with `wrong-owner`. */
+  /** Merges the ranges' lists of owners that a peer has sent with a refusal like `wrong-owner`. */
   private learnFrom({ registers = [] }: DynamoError): void {
     this.parts.node.registry.learn({ members: [], tokens: [], registers });
   }
@@ -62,7 +62,7 @@ export class ReplyDispatch {
     handlerOf(conversation).onFailed(this.parts, conversation, { to, reason, undelivered });
   }
 
-  /** Handles a single call's deadline. If the call is still open, its conversation times out. */
+  /** Handles one call's deadline. If the call is still open, the work that made it times out. */
   onCallSilent(id: number, call: number): void {
     if (this.parts.node.conversations.isCallOpen(call)) this.onTimeout(id);
   }

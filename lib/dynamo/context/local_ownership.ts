@@ -44,7 +44,7 @@ export class LocalOwnership {
       ring.primaries(range).includes(self);
   }
 
-  /** Returns the stored register of the key's range, to send to a peer; nothing in epoch 1. */
+  /** Returns the key's saved list of owners, to send to a peer, unless it is the initial one. */
   private registersOf(key: string): RangeRegister[] {
     return this.registersAt(positionOf(key));
   }
@@ -92,8 +92,9 @@ export class LocalOwnership {
   }
 
   /**
-   * True if this node may serve the key as an owner: the ring lists it as one, it has not fenced
-   * the range, and it is not still finding out after a restart which ranges it owns.
+   * True if this node may serve the key as an owner: the ring lists it as one, it has not stopped
+   * serving (fenced) the range, and it is not still finding out after a restart which ranges it
+   * owns.
    */
   isPrimaryOf(key: string): boolean {
     if (this.node.out.guard("ranges-unknown", !this.node.recovery.knowsItsRanges)) return false;
@@ -115,9 +116,9 @@ export class LocalOwnership {
 
   /**
    * Chooses a node to ask in place of `node`, which has failed or is late; undefined if there is
-   * none. The choice is the successor of `node` if its slot has moved, and otherwise a stand-in.
+   * none. The choice is the new owner that has replaced `node`, if any, and otherwise a stand-in.
    *
-   * The successor is chosen only if `node` can no longer answer (`isOver`). A successor inherits
+   * The new owner is chosen only if `node` can no longer answer (`isOver`). A new owner inherits
    * the former owner's data, so counting the answers of both would count one copy twice.
    */
   replacement(

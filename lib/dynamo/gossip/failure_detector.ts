@@ -22,9 +22,9 @@ interface DetectorConfig {
   readonly phiWindow: number;
 }
 
-/** The weight of a refused call, such as to a closed port. One refusal makes a peer a suspect. */
+/** A refused call, such as to a closed port, weighs enough for the peer to be believed down. */
 const REFUSED_WEIGHT = 3;
-/** The weight of a call that was cut off, or that is still unanswered after `patienceMs`. */
+/** How much a call counts against a peer if it is cut off, or unanswered after `patienceMs`. */
 const UNANSWERED_WEIGHT = 1;
 /** The total weight of failed calls in a row at which a peer is believed down. */
 const SUSPECT_WEIGHT = 3;
@@ -108,7 +108,6 @@ export class FailureDetector {
     return Math.max(0, Math.min(now, this.nextLookAt) - peer.heardAt);
   }
 
-  /** Stops watching every node that is not in `nodes`. */
   forgetOthers(nodes: ReadonlySet<NodeId>): void {
     for (const node of this.peers.keys()) {
       if (!nodes.has(node)) this.peers.delete(node);
@@ -171,7 +170,7 @@ export class FailureDetector {
   private seemsUp(peer: Peer, now: Micros): boolean {
     if (peer.failures >= SUSPECT_WEIGHT) return false;
     const silence = this.silenceOf(peer, now);
-    // Most silences are below even the lowest possible limit, which saves computing the usual gap.
+    // Trying the lowest possible limit first mostly saves computing the usual heartbeat gap.
     return silence < this.silenceMax(peer, LEAST) ||
       silence < this.silenceMax(peer, usualGapOf(peer));
   }

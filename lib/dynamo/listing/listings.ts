@@ -31,11 +31,11 @@ type Slice = Conversation<SliceCoordinator>;
 export class Listings {
   readonly scans: SliceScans;
   /**
-   * The nodes whose answers have recently arrived in time for a slice. A scan costs far more than a
-   * get, so a slice asks only max(R, PR) owners if that many are in this set and no stand-in is
-   * needed. A node leaves the set when it fails, is late or is full. The set is cleared when the
-   * ring changes, and at a page's start if `timeoutMs` has passed since `quickSince`. The next
-   * slice then asks N nodes, and finds the quick ones again.
+   * The nodes whose answers have recently arrived in time for a slice of a key listing. A scan
+   * costs far more than a get, so a slice asks only max(R, PR) owners if that many are in this set
+   * and no stand-in is needed. A node leaves the set when it fails, is late or is full. The set is
+   * cleared when the ring changes, and at a page's start if `timeoutMs` has passed since
+   * `quickSince`. The next slice then asks N nodes, and finds the quick ones again.
    */
   private readonly quick = new Set<NodeId>();
   private quickSince: Micros = 0;
@@ -81,7 +81,7 @@ export class Listings {
     this.onProgress(slice);
   }
 
-  /** Asks the first N healthy nodes for the slice, as a get does. No node is asked twice. */
+  /** Asks the first N healthy nodes to list their keys in the slice. No node is asked twice. */
   private askAll(slice: Slice): void {
     const places = slice.coordinator.placement.first(this.node.liveness.health);
     for (const { node } of places) this.ask(slice, node);
@@ -101,7 +101,7 @@ export class Listings {
 
   /**
    * Makes up for a node that has failed, is late or has a full disk. Asks the rest of the first N
-   * healthy nodes for the slice, and under a sloppy quorum also a stand-in.
+   * healthy nodes to list their keys in the slice, and under a sloppy quorum also a stand-in.
    */
   private replace(slice: Slice, node: NodeId): void {
     this.quick.delete(node);
@@ -110,13 +110,13 @@ export class Listings {
     if (standIn !== undefined) this.ask(slice, standIn.node);
   }
 
-  /** Handles a peer's request for the keys that this node holds in a slice. */
+  /** Handles a peer's request to list the keys that this node holds in a part of one range. */
   onAsked(id: number, request: SliceRequest): void {
     const error = this.scans.start({ request: id }, request);
     if (error !== null) this.node.out.refuse(id, error);
   }
 
-  /** Passes the result of a local scan to the peer that asked, or to this node's own slice. */
+  /** Passes the result of a local scan to the peer that asked, or to this node's own listing. */
   answer(asker: Asker, reply: SliceReply | ErrorReply): void {
     if ("request" in asker) return this.node.out.respond(asker.request, reply);
     const slice = this.node.conversations.find(asker.conversation, SliceCoordinator);
@@ -156,12 +156,13 @@ export class Listings {
   private onProgress(slice: Slice): void {
     const { conversations, ownership } = this.node;
     const { id, verdict, isHopeless, register, request } = slice.coordinator;
-    // A slice that is two eras old begins again. An early answer may hold a deleted value whose
-    // tombstone was reaped before a later answer, so the merge would list a deleted key.
+    // This slice of the listing begins again if the era, the counter for reaping tombstones, has
+    // risen by two meanwhile. An early answer may hold a deleted value whose tombstone was reaped
+    // before a later answer, so the merge would list a deleted key.
     if (conversations.hasOutdated(id)) this.readNextSlice(slice);
     else if (verdict !== null) this.onEnough(slice, verdict === "in-doubt");
-    // If the answers are not enough and the range's register has changed, the slice begins again
-    // with the new owners. Adding a successor to the old slice could count one slot twice.
+    // If the answers are not enough and the range's owners, their version or its bounds have
+    // changed, the slice begins again. Otherwise an owner and its successor could both be counted.
     else if (register !== ownership.registerNameAt(request.start)) this.readNextSlice(slice);
     else if (isHopeless) this.finish(slice);
   }
@@ -185,9 +186,9 @@ export class Listings {
   }
 
   /**
-   * Answers the client with the slices that were read. If a slice has failed, the page ends before
-   * that slice, and the client's next page begins with it. The answer is an error only if the
-   * page's first slice has failed, or if this node refuses all requests.
+   * Answers a client's listing with the slices of the ring that were read. If a slice has failed,
+   * the page ends before that slice, and the client's next page begins with it. The answer is an
+   * error only if the page's first slice has failed, or if this node refuses all requests.
    */
   finish(slice: Slice): void {
     const { conversations, removal, requests, ring } = this.node;

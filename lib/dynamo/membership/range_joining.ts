@@ -2,9 +2,10 @@
  * Joins neighbouring ranges that no token separates any more.
  *
  * Under `random-tokens`, a new node's tokens cut ranges into parts. After that node has left, the
- * parts have the same owners again, but their registers may differ in epochs and slots. The
- * register writer gives all parts one register, with the same owners and an epoch above all of
- * theirs. Every node then drops the boundary between the parts by itself (`ring/ownership.ts`).
+ * parts have the same owners again, but their registers (lists of owners) may differ in epochs and
+ * slots. The owner that writes these registers gives all parts one register, with the same owners
+ * and an epoch above all of theirs. Every node then drops the boundary between the parts by itself
+ * (`ring/ownership.ts`).
  *
  * Joining ranges is safe for these reasons:
  *
@@ -55,9 +56,10 @@ function findGroups(ring: Ring): Group[] {
 }
 
 /**
- * Returns the one register that joins all ranges of the group. Its epoch is the highest that any of
- * the ranges would get next, as `nextEpoch` gives it. If that would make some ranges skip more than
- * `STRIDE_MAX` epochs, returns instead a register for each of those that skips `STRIDE_MAX` epochs.
+ * Returns the one register (list of owners) that joins all ranges of the group. Its version, or
+ * epoch, is the highest that any of the ranges would get next, as `nextEpoch` gives it. If that
+ * would make some ranges skip more than `STRIDE_MAX` epochs, returns instead a register for each of
+ * those that skips `STRIDE_MAX` epochs.
  */
 export function joiningRegisters(
   ring: Ring,

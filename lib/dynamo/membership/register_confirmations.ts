@@ -1,6 +1,7 @@
 /**
- * Tracks which of a register writer's registers the other owners have stored. The writer needs
- * these confirmations before it skips epochs to join ranges.
+ * Tracks which registers (ranges' lists of owners, each with a version called its epoch) the other
+ * owners have stored. A register's writer, the one owner that may change it, needs these
+ * confirmations before it skips epochs to join ranges.
  *
  * Any other owner may become the writer's successor, and would count from the epoch that it knows
  * (`epochs.ts`). So the writer may only skip from an epoch that all owners have stored. An owner
@@ -11,7 +12,7 @@ import type { RangeRegister } from "../ring/ring_state.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { PeerReply, RequestOf } from "../types/peer_messages.ts";
 
-/** A call that asks an owner to store registers. */
+/** A call that asks an owner to store some of its ranges' lists of owners. */
 export class ConfirmCall {
   readonly kind = "confirm";
   constructor(
@@ -24,20 +25,20 @@ export class ConfirmCall {
 export class RegisterConfirmations {
   /** The owners to which a `range.confirm` call is in flight. */
   private readonly asked = new Set<NodeId>();
-  /** The registers in each owner's latest confirmation, as {@link nameOf} writes them. */
+  /** The lists of owners that each peer last confirmed storing, as {@link nameOf} names them. */
   private readonly confirmed = new Map<NodeId, ReadonlySet<string>>();
 
   constructor(private readonly node: NodeContext) {}
 
-  /** True if all other owners have confirmed that they have stored the register. */
+  /** True if the range's other owners have all confirmed that they store this list of owners. */
   isConfirmed(register: RangeRegister): boolean {
     return this.missing(register).length === 0;
   }
 
   /**
-   * Asks the other owners to confirm the registers, unless they are down or have already done so.
-   * No owner is asked until this node's view is durable. An empty list of registers clears all
-   * confirmations.
+   * Asks the other owners to confirm that they store the registers (the ranges' lists of owners),
+   * unless they are down or have already done so. No owner is asked until this node's membership is
+   * durable. An empty list of registers clears all confirmations.
    */
   collect(registers: readonly RangeRegister[]): void {
     const { node } = this;
@@ -55,8 +56,8 @@ export class RegisterConfirmations {
   }
 
   /**
-   * Returns the other owners that have yet to confirm the register. A register of epoch 1 needs no
-   * confirmation, because every node has it from the initial configuration.
+   * Returns the other owners that have yet to confirm that they store this list of owners. The
+   * first version (epoch 1) needs no confirmation: it is in every node's initial configuration.
    */
   private missing(register: RangeRegister): NodeId[] {
     if (register.epoch === 1) return [];
@@ -65,7 +66,7 @@ export class RegisterConfirmations {
       .filter((id) => id !== this.node.self && !this.confirmed.get(id)?.has(name));
   }
 
-  /** Merges a register writer's registers, and answers once they are durable on this node. */
+  /** Merges the ranges' lists of owners that a peer has sent, and answers once they are durable. */
   onAsked(request: number, { state }: RequestOf<"range.confirm">): void {
     this.node.registry.learn(state, { kind: "respond", request, reply: { status: "stored" } });
   }

@@ -28,18 +28,17 @@ interface RingListener {
 export type Afterwards =
   | { readonly kind: "respond"; readonly request: number; readonly reply: PeerReply | AdminReply }
   | { readonly kind: "spread"; readonly state: MembershipState; readonly to: readonly NodeId[] }
-  /** Begins a round of gossip with each peer, which brings the peer every entry that it lacks. */
+  /** Begins a round of gossip with each peer, to bring it every membership entry that it lacks. */
   | { readonly kind: "gossip"; readonly to: readonly NodeId[] }
-  /** Continues a transfer whose `filled` mark has become durable. */
+  /** Continues a range's transfer once the disk has recorded that the copy is finished. */
   | { readonly kind: "filled"; readonly transfer: number }
-  /** Reports a fence that has become durable. */
+  /** Reports that this node's promise to stop serving a range (a fence) has become durable. */
   | { readonly kind: "fenced"; readonly mark: LocalMark }
-  /** Lets the node save its disk's new condition, which must not be saved before the membership. */
+  /** Lets the node save whether its disk lacks data, which must wait for the membership's save. */
   | { readonly kind: "disk-state" }
-  /** Sends a peer with a different view the entries that it lacks. */
+  /** Sends a peer whose view of the membership differs the entries that the peer lacks. */
   | { readonly kind: "reconcile"; readonly peer: NodeId; readonly theirs: MembershipDifference };
 
-/** The parts of a node that the registry uses. */
 interface RegistryOwner {
   readonly self: NodeId;
   readonly config: { readonly timeoutMs: number };
@@ -49,11 +48,11 @@ interface RegistryOwner {
   readonly out: Outbox;
 }
 
-/** The view that one save writes. A node tells its peers only entries that it has saved. */
+/** The view of the membership that one save writes. Peers are told only of saved entries. */
 interface DurableView {
   readonly state: MembershipState;
   readonly version: string;
-  /** The digest of the view without its era. */
+  /** The digest of the membership without its era, the counter for reaping tombstones. */
   readonly digest: string;
   readonly ring: Ring;
   readonly revision: number;
@@ -66,19 +65,19 @@ interface Waiting {
 }
 
 export class Registry {
-  /** Filters news before it is merged, to protect the disk's era: see `recovery/disk_age.ts`. */
+  /** Filters membership news that would hide the age of a backup: see `recovery/disk_age.ts`. */
   screen: { learnable(news: MembershipState): MembershipState } | null = null;
   private readonly listeners: RingListener[] = [];
   private isSaving = false;
-  /** The actions that wait for the save under way. */
+  /** The actions that wait for the save of the membership that is under way. */
   private current: Waiting[] = [];
-  /** The actions that wait for the next save, which has not begun yet. */
+  /** The actions that wait for the next save of the membership, which has not begun yet. */
   private next: Waiting[] = [];
-  /** The number of marks and of merges with news. It only serves the assertion in `onSaved`. */
+  /** Counts the changes made by `mark` and `learn`. It only serves the assertion in `onSaved`. */
   private revision = 0;
-  /** True if another save is due: one was requested during the save under way, or a save failed. */
+  /** True if the membership must be saved again: a save failed, or was requested during another. */
   private isDirty = false;
-  /** The view that the save under way is writing. */
+  /** The view of the membership that is being written to the disk. */
   private savingView: DurableView;
   durable: DurableView;
 
@@ -91,7 +90,7 @@ export class Registry {
     return { state, version, digest, ring, revision: this.revision };
   }
 
-  /** True if no save of the membership is under way or due, so the disk has this node's view. */
+  /** True if no save of the membership is under way or due, so the saved membership is current. */
   get isDurable(): boolean {
     return !this.isDirty && !this.isSaving;
   }
@@ -106,8 +105,8 @@ export class Registry {
   }
 
   /**
-   * Merges news of the membership, and returns true if anything was new. The view is saved if it
-   * has changed or if actions are given. The actions in `afterwards` run once that save is durable.
+   * Merges news of the membership, and returns true if anything was new. The membership is saved if
+   * it has changed or if `afterwards` has actions, which run once that save is durable.
    */
   learn(news: MembershipState, ...afterwards: readonly Afterwards[]): boolean {
     const { membership } = this;
@@ -131,7 +130,8 @@ export class Registry {
   }
 
   /**
-   * Marks a range as fenced or filled. The actions in `afterwards` run once the mark is durable.
+   * Records that this node has stopped serving a range (`fenced`) or has finished copying it
+   * (`filled`). The actions in `afterwards` run once the mark is durable.
    */
   mark(mark: LocalMark, ...afterwards: readonly Afterwards[]): void {
     this.membership.mark(mark);
@@ -162,14 +162,14 @@ export class Registry {
   }
 
   /**
-   * Queues an action to run once the present view is durable. Call this only while `isDurable` is
-   * false: without a save under way or due, the action would never run.
+   * Queues an action to run once the present membership is durable. Call this only while
+   * `isDurable` is false: without a save under way or due, the action would never run.
    */
   afterwards(next: Afterwards): void {
     const waiting = this.isDirty ? this.next : this.current;
     const { revision } = this;
-    // A peer's latest `reconcile` replaces its earlier one. Otherwise gossip would make the list of
-    // waiting actions grow for as long as the disk fails.
+    // Only the latest `reconcile` action is kept for each peer. Otherwise gossip would make the
+    // list of actions that wait for a save grow for as long as the disk fails.
     const at = next.kind !== "reconcile"
       ? -1
       : waiting.findIndex(({ next: each }) => each.kind === "reconcile" && each.peer === next.peer);
@@ -177,7 +177,7 @@ export class Registry {
     else waiting.push({ next, revision });
   }
 
-  /** Notes that a save has succeeded, and returns the actions that have waited for it. */
+  /** Notes that the membership has been saved, and returns the actions that waited for that. */
   onSaved(): readonly Afterwards[] {
     this.isSaving = false;
     this.durable = this.savingView;
@@ -193,8 +193,8 @@ export class Registry {
   }
 
   /**
-   * Notes that a save has failed. Peers that wait for an answer are refused, and all other actions
-   * wait for the next save. `MembershipActs.onTick` retries the save.
+   * Notes that a save of the membership has failed. Peers that wait for an answer are refused, and
+   * all other actions wait for the next save. `MembershipActs.onTick` retries the save.
    */
   onSaveFailed(): void {
     this.isSaving = false;
@@ -217,8 +217,9 @@ export class Registry {
 
   /**
    * Sends news of the membership to the first `toldMax` of the given nodes, without waiting for
-   * answers. The durable era is sent too, so that a new member can recognise outdated copies of
-   * records. A node that waits for a restore, or whose disk was abandoned, sends nothing.
+   * answers. The durable era, the counter for reaping tombstones, is sent too, so that a new member
+   * can recognise outdated copies of records. A node that waits for a restore from snapshots, or
+   * whose disk was left out of one, sends nothing.
    */
   spread(news: MembershipState, to: readonly NodeId[]): void {
     const { node, durable: { state: { era } } } = this;

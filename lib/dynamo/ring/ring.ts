@@ -256,31 +256,34 @@ export class Ring {
 
   // Owners that change while a node joins or leaves: see `membership` -----------------------------
 
-  /** Returns the slot of each of the range's owners, in the order of {@link primaries}. */
+  /** Returns each owner's slot (its place in a quorum), in the order of {@link primaries}. */
   slots(range: number): readonly number[] {
     return this.state.segments?.[range]?.slots ?? initialSlots(this.primaries(range).length);
   }
 
-  /** Returns the range's register, in the form that is sent to peers. */
+  /** Returns the range's bounds, its owners and their version, in the form sent to peers. */
   register(range: number): RangeRegister {
     const { start, end } = this.range(range);
     const owners = this.primaries(range);
     return withSlots({ start, end, owners, epoch: this.epochOf(range) }, this.slots(range));
   }
 
-  /** Returns the node's slot in the range, or undefined if the node does not own the range. */
+  /** Returns the node's slot (its place in the range's quorums); undefined if it is no owner. */
   slotOf(range: number, node: NodeId): number | undefined {
     return this.slots(range)[this.primaries(range).indexOf(node)];
   }
 
-  /** Returns a range's register after a change of its owners, with the epoch raised by one. */
+  /** Returns a range's list of owners after a change, with its version (epoch) raised by one. */
   registerAfter(step: OwnerStep): RangeRegister {
     const { start, end } = this.range(step.range);
     const epoch = this.epochOf(step.range) + 1;
     return withSlots({ start, end, owners: this.after(step), epoch }, this.slotsAfter(step));
   }
 
-  /** Returns the slots after a step. The receiver gets the sender's slot, or else a free slot. */
+  /**
+   * Returns each owner's slot, its place in a quorum, after a change of owners. A new owner gets
+   * the slot of the owner that it replaces, or else a free slot.
+   */
   private slotsAfter(step: OwnerStep): readonly number[] {
     const { range, sender } = step;
     const taken = this.slots(range);
@@ -290,7 +293,7 @@ export class Ring {
     return this.after(step).map((owner) => this.slotOf(range, owner) ?? inherited ?? free);
   }
 
-  /** Returns the epoch of the range's register. Every range starts in epoch 1. */
+  /** Returns the version of the range's list of owners. Every range starts in epoch 1. */
   epochOf(range: number): number {
     return this.state.segments?.[range]?.epoch ?? 1;
   }
@@ -303,7 +306,7 @@ export class Ring {
     return this.cachedGrid ??= md5Of(this.starts.join()).slice(0, 12);
   }
 
-  /** The next step of each range whose owners are not yet the planned ones in the planned order. */
+  /** The next change of owners for each range whose list of owners is not yet as the tokens say. */
   get steps(): readonly OwnerStep[] {
     return this.cachedSteps ??= this.state.segments === undefined ? [] : this.findSteps();
   }
@@ -341,7 +344,7 @@ export class Ring {
     return { range, sender, receiver };
   }
 
-  /** Returns a range's owners after a step, in the planned order and with unplanned owners last. */
+  /** Returns a range's owners after a change, in the planned order, with outgoing owners last. */
   after({ range, sender, receiver }: OwnerStep): readonly NodeId[] {
     const planned = this.planned(range);
     const owners = this.primaries(range).filter((id) => id !== sender);
@@ -353,7 +356,7 @@ export class Ring {
 
 const initialSlotsOf: (readonly number[])[] = [];
 
-/** Returns 0, 1, 2, …, which are the slots of a range whose register lists none. */
+/** Returns 0, 1, 2, …, the owners' slots (places in a quorum) in a range that lists no others. */
 function initialSlots(owners: number): readonly number[] {
   return initialSlotsOf[owners] ??= Array.from({ length: owners }, (_, slot) => slot);
 }

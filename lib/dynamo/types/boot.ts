@@ -19,12 +19,12 @@ export const SETTLED = "whole";
 export type DiskCondition = typeof SETTLED | "recovering";
 
 export interface DiskState {
-  /** The incarnation of the present start. The disk's next start gets a higher incarnation. */
+  /** The counter that orders the node's starts. The disk's next start gets a higher number. */
   readonly incarnation: number;
   readonly condition: DiskCondition;
 }
 
-/** The exclusive upper bound of boot numbers. */
+/** A boot number, which is drawn at random for each start of a node, is below this limit. */
 export const BOOT_NUMBERS = 2 ** 24;
 
 /** The identity of a replica at one start. */
@@ -34,28 +34,28 @@ export interface Boot {
   readonly dataId: string;
   /**
    * A counter on the disk that rises at every start. A backup or a new disk can repeat a number, so
-   * the node raises its incarnation when a peer remembers an equal or higher one of another boot.
+   * the node raises the counter when a peer remembers an equal or higher number of another start.
    */
   readonly incarnation: number;
-  /** A random number below {@link BOOT_NUMBERS} that tells apart starts with one incarnation. */
+  /** A random number below {@link BOOT_NUMBERS} that tells this start of the node from others. */
   readonly bootNumber: number;
   /** How many changes the disk had committed before this start, as in `Life.writes`. */
   readonly writes: number;
   /** The previous start, as the disk remembers it; absent if the disk records no earlier start. */
   readonly previous?: { readonly incarnation: number; readonly bootNumber: number };
   /**
-   * True if the disk last ran under a release whose starts no peer remembers. Such a disk has no
-   * `previous` start, although it was used.
+   * True if the disk last ran under an old release, so that no peer remembers its earlier starts.
+   * Such a disk has no `previous` start, although it was used.
    */
   readonly migrated?: true;
-  /** The disk's saved condition; absent until the node first saves one as a member. */
+  /** Whether the disk lacks data, as last saved; absent until the node saves that as a member. */
   readonly condition?: DiskCondition;
   /** Only older releases write `refilled` and `wasWhole`: see `recovery/older_releases.ts`. */
   readonly refilled?: true;
   readonly wasWhole?: true;
   /** The membership document that the disk has stored; absent if none was ever saved. */
   readonly membership?: MembershipDocument;
-  /** The name that the operator gave with `--restored`: see `recovery/restore.ts`. */
+  /** The name that `--restored` gave to a restore from snapshots: see `recovery/restore.ts`. */
   readonly restored?: string;
   /** When the disk last ran before this start, ms since 1970; absent if that is unknown. */
   readonly ranAtMs?: number;
@@ -78,7 +78,7 @@ export interface Boot {
  */
 export const ROLLED_BACK = "restored";
 
-/** Why a disk is refilled: it is another directory (`replaced`), or it was rolled back. */
+/** Why a node copies all its ranges again: its disk was replaced, or was rolled back. */
 export type RecoveryCause = "replaced" | typeof ROLLED_BACK;
 
 /** A node, and a data directory that it has had. */
@@ -95,22 +95,22 @@ export interface RecoveryState {
   readonly ranges: number;
   /** The nodes whose answers or data the recovery is waiting for. */
   readonly waitingFor: readonly NodeId[];
-  /** The name of the restore that this node is waiting to finish; absent if there is none. */
+  /** The name of the restore from snapshots that this node waits to finish; absent if none. */
   readonly restoring?: string;
   /**
-   * The nodes in `waitingFor` whose snapshots do not fit this node's, because another restore lies
-   * between them. Absent if there are none.
+   * The nodes in `waitingFor` whose snapshots cannot be restored together with this node's, because
+   * the cluster was restored between the two snapshots. Absent if there are none.
    */
   readonly otherSide?: readonly NodeId[];
   /** The starts of this node's ranges that were never complete on its disk; absent if none. */
   readonly neverComplete?: readonly Position[];
-  /** The starts of all the cluster's ranges that an open doubt covers; absent if there are none. */
+  /** The starts of the cluster's ranges that may lack writes of missing disks; absent if none. */
   readonly doubtful?: readonly Position[];
-  /** The missing disks that the ranges in `doubtful` wait for. */
+  /** The missing disks that may hold writes which the ranges in `doubtful` lack. */
   readonly missing?: readonly DiskName[];
   /**
-   * True if a disk in `missing` was left out of the last restore. That disk is outdated, so
-   * attaching it again will not end the doubt.
+   * True if a disk in `missing` was left out of the last restore from snapshots. That disk is
+   * outdated, so attaching it again will not end the doubt about lost writes.
    */
   readonly lacksSnapshots?: boolean;
 }

@@ -37,7 +37,6 @@ export type Event =
     readonly from: NodeId;
     readonly request: PeerRequest;
   }
-  /** A request of an operator. */
   | { readonly kind: "admin"; readonly id: number; readonly request: AdminRequest }
   | { readonly kind: "reply"; readonly id: number; readonly reply: PeerReply }
   | {
@@ -144,19 +143,19 @@ export type Effect =
   }
   /** Replaces the membership document on the disk. The host answers with `stored`. */
   | { readonly kind: "save"; readonly id: number; readonly document: MembershipDocument }
-  /** Saves the disk's incarnation and condition. The host answers with `stored`. */
+  /** Replaces the `DiskState` on the disk. The host answers with `stored`. */
   | { readonly kind: "save-disk-state"; readonly id: number; readonly state: DiskState }
   /** Requests a `timer` event at the time `at`. A new timer replaces the replica's earlier one. */
   | { readonly kind: "timer"; readonly id: number; readonly at: Micros }
   | { readonly kind: "emit"; readonly observation: Observation };
 
-/** Receives a step's effects in order. A sink is an array, or a host that acts on them at once. */
+/** Receives the effects of each event in order: an array, or a host that acts on them at once. */
 export interface EffectSink {
   push(effect: Effect): unknown;
-  /** False if nobody reads the `replicas` of `request` observations, which are then left empty. */
+  /** False if nobody reads how each replica took part in a request, so observations omit that. */
   readonly isWatched?: boolean;
   /** Called when a coordinated request ends, for a host that matches requests to its clients. */
   concluded?(request: RequestProgress): void;
-  /** Called each time that a guard refuses something, for a host that counts the refusals. */
+  /** Called each time that a safety check (a guard) refuses something, so a host can count them. */
   guarded?(name: Guard): void;
 }

@@ -23,9 +23,10 @@ import type { Caveat, KeyDigest, KeyPlace } from "./records.ts";
 export type PeerRequest = Timed & Question;
 
 /**
- * The timeline of a message's sender: the era with which the last restore of all disks began. The
- * field is absent if there was no restore. `Outbox` adds the field, and `recovery/timelines.ts`
- * keeps a node from learning anything from an earlier timeline.
+ * The timeline of a message's sender identifies the last restore of all disks from snapshots, by
+ * the era with which that restore began. The field is absent if there was no restore. `Outbox` adds
+ * the field, and `recovery/timelines.ts` keeps a node from learning anything from an earlier
+ * timeline.
  */
 export interface Timed {
   readonly timeline?: number;
@@ -37,12 +38,13 @@ export type Question =
     readonly key: string;
     /**
      * True if the callee is asked as a stand-in, and so answers even if it does not own the key.
-     * Without `standIn` or `purpose`, only an owner that has not fenced the range answers.
+     * Without `standIn` or `purpose`, only an owner that still serves the range answers.
      */
     readonly standIn?: true;
     /**
-     * True if the read is for a delete without a context. A callee that knows the key's range to be
-     * in doubt refuses with `range-lost`, because a returning disk could undo the delete.
+     * True if the read is for a delete without a context. If the callee knows that the key's range
+     * may lack writes of missing disks, it refuses with `range-lost`, because a returning disk
+     * could undo the delete.
      */
     readonly forDelete?: true;
     /**
@@ -52,8 +54,8 @@ export type Question =
      */
     readonly purpose?: "repair";
     /**
-     * For a transfer: the `bootNumber` of the `keys` reply that listed the key. A callee with
-     * another boot number refuses, because it may have restarted on a disk that lacks the key.
+     * For a range's transfer: the `bootNumber` of the `keys` reply that listed the key. A callee
+     * that has restarted since then refuses, because it may be on a disk that lacks the key.
      */
     readonly listedBy?: number;
   }
@@ -69,13 +71,14 @@ export type Question =
     /**
      * The owner for which the callee stands in. With `hintFor`, any member may store the record,
      * together with a hint for that owner. Without `hintFor`, the callee must be an owner that has
-     * not fenced the range.
+     * not stopped serving (fenced) the range.
      */
     readonly hintFor?: NodeId;
     /** True if the callee may acknowledge the record from memory, before its commit. */
     readonly buffered?: true;
     /**
-     * The caller's era when it began the work that read `siblings`; absent for era 0.
+     * The caller's era (the cluster's counter for reaping tombstones) when it began the work that
+     * read `siblings`; absent for era 0.
      *
      * Invariant: `era` is never later than the era in which the record was read, however late the
      * record is sent. Old copies expire by this era: see "Reaping tombstones" in docs/design.md.
@@ -97,7 +100,7 @@ export type Question =
     readonly fingerprint: string;
     readonly counts: CountsText;
     readonly membership: string;
-    /** The caller's configured W, which sets the threshold for doubts; absent if at most 2. */
+    /** The caller's configured W, for judging whether writes may be lost; absent if at most 2. */
     readonly w?: number;
   }
   /**
@@ -108,9 +111,9 @@ export type Question =
   /** Delivers the gossip states that the callee wanted, or an earlier life of the callee. */
   | { readonly method: "gossip.states"; readonly states: readonly StateLine[] }
   /**
-   * A boot check asks which life the callee remembers of the caller, and where their views of the
-   * membership differ. Later boot checks spread doubts and, if gossip is off, lives and membership
-   * changes (`recovery/boot_checks.ts`).
+   * A restarted node sends a boot check to ask what the callee remembers of its last start (its
+   * life), and where their views of the membership differ. Later boot checks spread doubts about
+   * lost writes and, if gossip is off, lives and membership changes (`recovery/boot_checks.ts`).
    */
   | {
     readonly method: "boot.check";
@@ -118,18 +121,20 @@ export type Question =
     readonly status: LifeStatus;
     readonly membership: PartDigests;
     /**
-     * The caller's durable era; absent for era 0. A callee whose disk is from an earlier start, and
-     * is two or more eras behind, suspects an outdated backup (`recovery/disk_age.ts`).
+     * The caller's durable era, the counter for reaping tombstones; absent for era 0. A callee
+     * whose disk is from an earlier start, and is two or more eras behind, suspects that its disk
+     * is an outdated backup (`recovery/disk_age.ts`).
      */
     readonly era?: number;
     readonly doubts?: DoubtRecord;
-    /** The caller's configured W, which sets the threshold for doubts; absent if at most 2. */
+    /** The caller's configured W, for judging whether writes may be lost; absent if at most 2. */
     readonly w?: number;
   }
   /**
-   * Asks how far the callee has come in the restore `name`, for which the caller waits. `digest`
-   * identifies the caller's view of the membership. `state` has the caller's own entry and its
-   * earlier restores, and all other entries only if the caller has left the cluster.
+   * Asks how far the callee has come in the restore from snapshots called `name`, for which the
+   * caller waits. `digest` identifies the caller's view of the membership. `state` has the caller's
+   * own membership entry and its earlier restores, and all other entries only if the caller has
+   * left the cluster.
    */
   | {
     readonly method: "restore.check";
@@ -148,9 +153,9 @@ export type Question =
     readonly parts?: readonly number[];
   }
   /**
-   * Asks an owner for one page of a range's keys and digests, for a transfer or a refill. Like
+   * Asks an owner for one page of a range's keys and digests, in order to copy the range. Like
    * `range.fence` and `range.advance`, the request is refused with `ring-moved` unless the callee
-   * knows a range with exactly this `start`, `end` and `epoch`.
+   * knows a range with exactly this `start`, `end` and `epoch` (version of its owners).
    */
   | {
     readonly method: "range.keys";
@@ -161,22 +166,23 @@ export type Question =
     /**
      * Set if the caller already owns the range and is copying it again. The callee then lists its
      * keys even if its own disk is still being refilled, or two such owners would wait for each
-     * other. If `purpose` is absent, the caller must be the range's next receiver, and the callee's
-     * disk must be trusted for the range.
+     * other. If `purpose` is absent, the caller must be next to become an owner of the range, and
+     * the callee's disk must be trusted for reads of the range.
      */
     readonly purpose?: "recovery";
     /**
-     * The `bootNumber` of the earlier pages; absent for the first page. A callee with another boot
-     * number refuses, so that one disk supplies all pages and records of a pass.
+     * The `bootNumber` of the earlier pages; absent for the first page. A callee that has restarted
+     * since refuses, so that one disk supplies all pages and records of a pass over the range.
      */
     readonly listedBy?: number;
     /**
-     * The range's missing disks that the caller knows of: its own earlier disks that it is
-     * refilling for, and those of removed owners. W missing disks put the range in doubt.
+     * The range's missing disks that the caller knows of: its own earlier disks whose data it is
+     * copying back, and those of removed owners. If W disks are missing, the range may have lost
+     * writes.
      */
     readonly missing?: readonly MissingDisk[];
   }
-  /** A receiver asks a range's sender to fence it. `stored` means that the fence is durable. */
+  /** Asks an outgoing owner to stop serving a range. `stored` means that this fence is durable. */
   | {
     readonly method: "range.fence";
     readonly start: Position;
@@ -184,13 +190,13 @@ export type Question =
     readonly epoch: number;
   }
   /**
-   * Asks the range's register writer to begin the next epoch. The `membership` reply has the new
-   * register, and is sent once that register is durable.
+   * Asks for the next version (epoch) of a range's list of owners, from the one owner that may
+   * write it. The `membership` reply has the new list, and is sent once that list is durable.
    *
-   * - With `sender` and `receiver`, the receiver takes the sender's slot.
+   * - With `sender` and `receiver`, the receiver replaces the sender as an owner, in the same slot.
    * - With only one of the two, that node is dropped from the owners or added to them.
-   * - With neither, the owners stay. The new epoch lifts the caller's fence, or settles whether a
-   *   leaving caller has become an owner.
+   * - With neither, the owners stay. The new epoch lets a caller that has stopped serving (fenced)
+   *   the range serve it again, or settles whether a leaving caller has become an owner.
    */
   | {
     readonly method: "range.advance";
@@ -200,7 +206,7 @@ export type Question =
     readonly sender: NodeId | null;
     readonly receiver: NodeId | null;
   }
-  /** A register writer sends its registers to an owner. `stored` means that they are durable. */
+  /** Sends an owner some of its ranges' lists of owners. `stored` means that they are durable. */
   | { readonly method: "range.confirm"; readonly state: MembershipState }
   /**
    * Asks an owner which of the caller's records it does not hold with the same digest. A former
@@ -242,10 +248,10 @@ export type Question =
     readonly after: KeyPlace | null;
   }
   /**
-   * The ask step of reaping (`repair/reaping.ts`). The callee objects to a key unless it holds
-   * exactly the given record as an owner, or nothing as another member. It then watches the keys to
-   * which it has not objected. If `plan` is not its own `Membership.planVersion`, the callee
-   * objects to all keys.
+   * The first step of reaping tombstones (`repair/reaping.ts`). The callee objects to a key unless
+   * it holds exactly the given record as an owner, or nothing as another member. It then watches
+   * for changes of the keys to which it has not objected. If `plan` is not its own
+   * `Membership.planVersion`, the callee objects to all keys.
    */
   | {
     readonly method: "reap.ask";
@@ -253,9 +259,10 @@ export type Question =
     readonly keys: readonly KeyDigest[];
   }
   /**
-   * The mark step of reaping. The callee adopts `era`, and answers once that era is durable.
-   * `rounds` has the callee's own names for the rounds that are due, and may be empty. The callee
-   * objects to each key of those rounds that has changed, and marks the other tombstones.
+   * The second step of reaping tombstones. The callee adopts `era`, the cluster's counter for
+   * reaping, and answers once it is durable. `rounds` has the callee's own names for the batches of
+   * keys that are due, and may be empty. The callee objects to each of those keys that has changed,
+   * and marks the other tombstones.
    */
   | {
     readonly method: "reap.mark";
@@ -264,8 +271,9 @@ export type Question =
     readonly rounds: readonly string[];
   }
   /**
-   * The drop step of reaping, sent to the owners if no member has objected. For each record that
-   * still has the given digest, the callee deletes the tombstone or shortens the values' clocks.
+   * The last step of reaping tombstones, sent to the owners if no member has objected. For each
+   * record that still has the given digest, the callee deletes the tombstone or shortens the
+   * values' clocks.
    */
   | { readonly method: "reap.drop"; readonly keys: readonly KeyDigest[] }
   | {
@@ -289,7 +297,6 @@ export type Question =
 
 export type PeerMethod = PeerRequest["method"];
 
-/** The type of the peer request with the method `M`. */
 export type RequestOf<M extends PeerMethod> = PeerRequest & { readonly method: M };
 
 export type RoundAnswer = readonly [round: string, refused: readonly string[]];
@@ -312,34 +319,38 @@ export type PeerReply =
   | {
     readonly status: "counts";
     /**
-     * The callee's gossip counts minus the caller's. Null if the counts cannot be compared, as when
-     * the fingerprints differ. The caller then sends a `gossip` request with a full digest.
+     * Each node's heartbeat and count of disk changes as the callee knows them, minus the caller's.
+     * Null if the counts cannot be compared, as when the fingerprints differ. The caller then sends
+     * a `gossip` request with a full digest.
      */
     readonly ahead: CountsText | null;
-    /** The digests of the callee's membership; absent if the views match or `ahead` is null. */
+    /** Digests of the callee's membership; absent if the caller's is equal or `ahead` is null. */
     readonly membership?: PartDigests;
   }
   | {
     readonly status: "gossip";
     readonly newer: readonly StateLine[];
     readonly wanted: readonly NodeId[];
-    /** The digests of the callee's membership; absent if the caller has the same view. */
+    /** Digests of the callee's membership; absent if the caller's membership is the same. */
     readonly membership?: PartDigests;
   }
   | {
     readonly status: "boot";
     /**
-     * The caller's last life that the callee knows of; null if it knows none. The caller's present
-     * boot cannot expose a backup, so the callee reports the life before that boot if it can.
+     * The last start of the caller that the callee knows of; null if it knows none. The present
+     * start cannot reveal that the caller runs on a backup, so the callee reports the start before
+     * it if it can.
      */
     readonly remembered: Life | null;
-    /** The callee's own life. */
     readonly life: Life;
     readonly lifeStatus: LifeStatus;
     readonly membership?: MembershipDifference;
     /** The starts of the callee's ranges that were never complete on its disk; absent if none. */
     readonly neverComplete?: readonly Position[];
-    /** True if the callee has not stored the cluster's era yet, so its era 0 means "unknown". */
+    /**
+     * True if the callee has not yet stored the cluster's era, the counter for reaping tombstones.
+     * Its era 0 then means "unknown".
+     */
     readonly blank?: true;
     readonly doubts?: DoubtRecord;
     readonly w?: number;
@@ -347,7 +358,7 @@ export type PeerReply =
   | {
     readonly status: "restore";
     /**
-     * The callee's stage in the restore.
+     * The callee's stage in the restore of all nodes from snapshots.
      *
      * - `empty`: the callee has an empty disk, and so no snapshot to contribute.
      * - `waits`: the callee was started with the restore's name, and does not serve yet.
@@ -358,7 +369,7 @@ export type PeerReply =
     /** When the callee's disk last ran before this start, in ms since 1970; absent if unknown. */
     readonly ranAtMs?: number;
     readonly digest: string;
-    /** The callee's membership, without members, tokens and registers if the digests are equal. */
+    /** The callee's membership, without members, tokens and ranges' owners if the digests match. */
     readonly state: MembershipState;
   }
   | { readonly status: "membership"; readonly state: MembershipState }
@@ -381,28 +392,29 @@ export type PeerReply =
      * a disk does not make the range complete on the caller's disk.
      */
     readonly incomplete?: true;
-    /** For `range.keys`: the callee's boot number, which the caller sends back as `listedBy`. */
+    /** For `range.keys`: changes when the callee restarts. The caller returns it as `listedBy`. */
     readonly bootNumber?: number;
-    /** For `range.keys`: the missing disks because of which the callee is copying the range. */
+    /** For `range.keys`: the missing disks that the callee makes up for by copying the range. */
     readonly missing?: readonly MissingDisk[];
   }
   | {
     readonly status: "reap";
     /**
-     * For `reap.ask`, the callee's present era. For `reap.mark`, the request's era, which the
-     * callee has made durable before it answers a peer.
+     * The counter for reaping tombstones. For `reap.ask` it is the callee's present era. For
+     * `reap.mark` it is the request's era, which the callee makes durable before it answers a peer.
      */
     readonly era: number;
     /**
-     * For each round, the callee's name for the round and the keys to which the callee objects. A
-     * round that the callee has forgotten is left out, which counts as objecting to all its keys.
+     * For each round (a batch of keys to reap), the callee's name for the round and the keys that
+     * the callee objects to reaping. A round that the callee has forgotten is left out, which
+     * counts as objecting to all its keys.
      */
     readonly rounds: readonly RoundAnswer[];
   }
   | { readonly status: "forwarded"; readonly reply: ClientReply }
   | ErrorReply;
 
-/** True if the reply can begin an exchange of membership views, and so carries a timeline. */
+/** True if the reply can begin a membership exchange, and so names its sender's last restore. */
 export function namesTimeline<R extends { readonly status: string }>(reply: R): reply is R & Timed {
   return reply.status === "boot" || reply.status === "counts" || reply.status === "gossip";
 }
