@@ -18,7 +18,7 @@ type Handle<Kind extends Outcome> = (
   completions: StorageCompletions,
 ) => void;
 
-/** One user's handlers. Any disk access can fail, so the handler for failures is required. */
+/** One component's handlers for the outcomes of its disk accesses. Failure must be handled. */
 type DiskHandler =
   & { readonly [Kind in Success]?: Handle<Kind> }
   & { readonly "storage-failed": Handle<"storage-failed"> };
@@ -48,7 +48,7 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
     },
     "storage-failed": ({ node, acts }) => {
       node.registry.onSaveFailed();
-      // If nothing else is in progress, only this wake-up retries the save of the membership.
+      // Start the membership's timer, or an otherwise idle node would never retry the failed save.
       acts.wake();
     },
   },
@@ -98,7 +98,7 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
   },
   "listing": {
     "scanned": afterDamageCheck(({ damagedRecords, listings }, page, damage) => {
-      // A client's listing needs the damaged records, so repair them without waiting for a scrub.
+      // A client is listing keys, so repair the damaged records before a background scan does.
       for (const key of damage.keys) damagedRecords.recoverAfterPause(key);
       listings.scans.onScanned(page);
     }),
@@ -117,15 +117,15 @@ export function onDiskEvent(
 ): void {
   const user = parts.node.out.takeDiskUser(event.id);
   const handle = HANDLERS[user][event.kind] as Handle<Outcome> | undefined;
-  // An event with an unknown id must be ignored. Its user defaults to "records", which ignores
-  // unknown loads and stores, and has no handler for scans.
+  // A disk event with an unknown id must be ignored. It goes to the handlers of "records", which
+  // ignore unknown loads and stores, and do not handle scans.
   handle?.(parts, event, completions);
 }
 
 /** The records in a scanned page that could not be read. */
 interface Damage {
   readonly keys: readonly string[];
-  /** False if the page has damaged records whose keys are unreadable and not yet looked up. */
+  /** False if the scan met damaged records whose keys are unreadable and not yet looked up. */
   readonly areKeysKnown: boolean;
 }
 

@@ -170,7 +170,7 @@ export class StorageCompletions {
         this.noteLeftBehind(key);
         break;
       case "hint-done":
-        // The failed store may still have removed the hint, and so have left an orphaned copy.
+        // The failed disk write may still have removed the hint, leaving a record to clean up.
         this.noteLeftBehind(key);
         break;
       case "rewrite":

@@ -97,7 +97,7 @@ export class Liveness {
     return (node) => this.isUp(node);
   }
 
-  /** Passes a member's life to `PeerLives`. If a new boot or incarnation is recorded, saves it. */
+  /** Notes what a member reports of its boot and disk, and saves a new boot or incarnation. */
   noteLife(peer: NodeId, life: Life, status: LifeStatus): void {
     if (!this.node.membership.isActive(peer)) return;
     const isNewStart = this.node.lives.note(peer, life, status);

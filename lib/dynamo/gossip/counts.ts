@@ -1,15 +1,15 @@
 /**
  * Encodes the *counts* of gossip: each node's heartbeat and its disk's number of writes. Only these
- * numbers change all the time. If two nodes know the same lives, they exchange the counts in the
- * order of the node ids, without the ids. Each count is sent as a difference, which usually takes
- * one or two characters.
+ * numbers change all the time. If two nodes agree on the rest of every gossip state, they exchange
+ * the counts in the order of the node ids, without the ids. Each count is sent as a difference,
+ * which usually takes one or two characters.
  */
 import { decodeNumbers, encodeNumbers } from "../util/vlq.ts";
 
 /** A flat list of counts: the first node's heartbeat and writes, then the second node's, etc. */
 export type Counts = readonly number[];
 
-/** The differences of each node's heartbeat and writes from a base, encoded by `util/vlq.ts`. */
+/** Each node's heartbeat and count of disk writes, as differences encoded by `util/vlq.ts`. */
 export type CountsText = string;
 
 /**

@@ -17,13 +17,12 @@ import type { Counts } from "./counts.ts";
 export interface NodeState extends Life {
   readonly id: NodeId;
   readonly heartbeat: number;
-  /** The node's present gossip interval. */
   readonly intervalMs: number;
-  /** The status of the node's disk. Absent if the status is `settled`. */
+  /** Whether the node's disk may be a backup or lack data. Absent if neither holds (`settled`). */
   readonly status?: Exclude<LifeStatus, "settled">;
 }
 
-/** A stored gossip state. `heartbeat` and `writes` change in place; other changes replace it. */
+/** A stored gossip state. Only `heartbeat` and `writes` change without replacing the object. */
 interface KeptState extends NodeState {
   heartbeat: number;
   writes: number;
@@ -31,11 +30,11 @@ interface KeptState extends NodeState {
 
 /** A snapshot of the gossip states that this node knew at one moment. */
 export interface Known {
-  /** The states, sorted by id. Their heartbeats and writes may have risen since the snapshot. */
+  /** The gossip states, sorted by id. Their `heartbeat` and `writes` may have risen since. */
   readonly states: readonly KeptState[];
-  /** The heartbeats and writes of `states` at the time of the snapshot. */
+  /** The `heartbeat` and `writes` of each gossip state at the time of the snapshot. */
   readonly counts: Counts;
-  /** A digest of the states without their heartbeats and writes. */
+  /** A digest of the gossip states without their `heartbeat` and `writes` fields. */
   readonly fingerprint: string;
 }
 
@@ -94,7 +93,7 @@ export class GossipCore {
   private states = new Map<NodeId, KeptState>();
   /** A cache of the states, sorted by id; null after a state was added, removed or replaced. */
   private sorted: readonly KeptState[] | null = null;
-  /** The XOR of the digests of all states, each taken without its heartbeat and writes. */
+  /** The XOR of the digests of all gossip states, each taken without `heartbeat` and `writes`. */
   private fingerprint: Digest64 = { high: 0, low: 0 };
   private factor = 1;
   private hasChanged = false;
@@ -135,7 +134,7 @@ export class GossipCore {
     this.set(status === "settled" ? own : { ...own, status });
   }
 
-  /** Sets the life and the status that this node publishes, and raises its heartbeat. */
+  /** Sets what this node gossips about its boot and its disk, and raises its heartbeat. */
   describe(life: Life, status: LifeStatus): void {
     this.life = life;
     this.status = status;
@@ -212,8 +211,8 @@ export class GossipCore {
         ? -1
         : known.incarnation - incarnation || known.heartbeat - heartbeat;
       if (order < 0) wanted.push(id);
-      // A state from another boot is sent even if it is older. The node that the state describes
-      // may not know of that boot, and may have to learn that its disk is a backup.
+      // A gossip state from another start of its node is sent even if it is older. That node may
+      // not know of that start, and may have to learn that its disk is a backup.
       const isOther = known !== undefined && known.bootNumber !== bootNumber;
       if (known !== undefined && (order > 0 || isOther)) newer.push(known);
     }
@@ -244,9 +243,9 @@ export class GossipCore {
   }
 
   /**
-   * Adopts each heartbeat in `theirs` that is newer than the known one, with its count of writes.
-   * `theirs` holds a peer's counts for the states of the snapshot `told`. Returns the changed
-   * states.
+   * Adopts each heartbeat in `theirs` that is newer than the known one, with its count of disk
+   * writes. `theirs` holds a peer's values of both numbers for each gossip state in the snapshot
+   * `told`. Returns the changed states.
    */
   advance(told: Known, theirs: Counts, isMember: (id: NodeId) => boolean): News[] {
     const news: News[] = [];

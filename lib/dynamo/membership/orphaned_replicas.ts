@@ -36,7 +36,7 @@ export class OrphanCall {
   constructor(
     readonly id: number,
     readonly owner: NodeId,
-    /** The keys of the call, each with the digest of this node's copy when the call was sent. */
+    /** The keys that the owner is asked about, with this node's digests when the call was sent. */
     readonly keys: readonly KeyDigest[],
   ) {}
 }
@@ -46,8 +46,8 @@ interface Copy {
   readonly record: StoredRecord;
   readonly digest: TreeHash;
   /**
-   * This node's era when the scan of the record's page began, or when the record's hint ended. An
-   * owner refuses a copy that is two or more eras old.
+   * This node's era (the counter for reaping tombstones) when the scan of the record's page began,
+   * or when the record's hint ended. An owner refuses a copy that is two or more eras old.
    */
   readonly era: number;
   /** The owners that have yet to confirm that they hold the record. */
@@ -56,7 +56,7 @@ interface Copy {
 
 /** A peer's `orphan.check` request, while this node reads its own records of the keys. */
 interface Question {
-  /** The keys that this node has not confirmed so far, with the digests of the peer's copies. */
+  /** The keys that this node has not yet found to match the peer's, with the peer's digests. */
   readonly missing: Map<string, TreeHash>;
   /** The number of this node's reads for the request that are still under way. */
   looking: number;
@@ -69,9 +69,9 @@ export class OrphanedReplicas {
    */
   private isDirty: boolean;
   /**
-   * True if scans read whole pages even during an overload, because a leave or a doubt may wait for
-   * them. A change of the ring and `offerAll` set the flag. It is cleared when a hint ends while no
-   * other cleanup is pending.
+   * True if scans for orphaned copies read whole pages even during an overload, because a node's
+   * leave, or the end of a warning of possible data loss, may wait for them. A change of the ring
+   * and `offerAll` set the flag. It is cleared when a hint ends while no other cleanup is pending.
    */
   private isAfterMove = false;
   /** The progress of offering all records to their owners, which happens at most once per boot. */
@@ -79,28 +79,29 @@ export class OrphanedReplicas {
   /** The id of the disk scan that is looking for orphaned copies; null if none is under way. */
   private scan: number | null = null;
   private lookedAt: Micros = 0;
-  /** This node's era when the scan of the latest page began. */
+  /** This node's era, its counter for reaping tombstones, when the latest page's scan began. */
   private lookedIn = 0;
-  /** Where the scan for orphaned copies continues; null for the first page and between passes. */
+  /** Where the disk scan for records to drop continues; null for the first page or when idle. */
   private cursor: KeyPlace | null = null;
-  /** The copies whose owners are being asked, by key. The next page waits until none is left. */
+  /** The records whose owners are being asked to confirm them, by key. The scan waits for these. */
   private readonly copies = new Map<string, Copy>();
   /** The keys whose copies all owners have confirmed, and that the disk is still dropping. */
   private readonly leaving = new Set<string>();
-  /** The copies for which a hint has ended, and whose owners have not been asked yet. */
+  /** The records for which a hint has ended, and whose owners have yet to be asked about them. */
   private readonly delivered = new Map<string, Copy>();
   /**
-   * The owners that were down or failed to confirm a copy, so that the copy had to stay. A new pass
-   * becomes due when one of them is up or has ceased to be a member, but no sooner than
-   * `handoffIntervalMs` after the last failure (`gaveUpAt`).
+   * The owners that were down or failed to confirm that they hold a record, so that this node could
+   * not drop its own copy. A new disk scan becomes due when one of them is up or has ceased to be a
+   * member, but no sooner than `handoffIntervalMs` after the last failure (`gaveUpAt`).
    */
   private readonly awaited = new Set<NodeId>();
   private gaveUpAt: Micros = 0;
   private readonly questions = new Map<number, Question>();
 
   constructor(private readonly node: NodeContext) {
-    // A restarted node does not know how far its last scan had come. So it scans again if a range
-    // may have moved, or if the cluster is large enough for this node to have been a stand-in.
+    // A restart may have cut short a scan for records of keys that this node does not own. So the
+    // node scans again if a range may have moved, or if the cluster is large enough for this node
+    // to have been a stand-in.
     const { membership, boot, peers, config } = node;
     const mayHaveStoodIn = boot.previous !== undefined && peers.length >= config.n;
     this.isDirty = !membership.isInitial || mayHaveStoodIn;
@@ -169,8 +170,9 @@ export class OrphanedReplicas {
   }
 
   /**
-   * Returns how many copies to handle at once: `usual`, or one during and just after an overload.
-   * Each copy may have to be sent to all its owners, so a whole page could renew the overload.
+   * Returns how many records to offer to their owners at once: `usual`, or one during and just
+   * after an overload. Each may have to be sent to all its owners, so a whole page could renew the
+   * overload.
    */
   private batch(usual: number): number {
     return this.node.hedges.isPacing ? 1 : usual;
@@ -271,7 +273,7 @@ export class OrphanedReplicas {
     this.giveUp(call.owner, call.keys);
   }
 
-  /** Returns the copy that a call was about, if it is unchanged and still awaits its owners. */
+  /** Returns the record that an owner was asked about, if it is unchanged and still unconfirmed. */
   private asked([key, digest]: KeyDigest): Copy | undefined {
     const copy = this.copies.get(key);
     return copy?.digest === digest ? copy : undefined;
@@ -306,9 +308,9 @@ export class OrphanedReplicas {
   }
 
   /**
-   * True if the durable ring still names this node as the register writer of the key's range. The
-   * node has then not saved the register with which it gave the range up. A crash would undo that
-   * move, and make the node an owner again, so the node must keep its copy.
+   * True if the ring on disk still makes this node the one that changes the owners of the key's
+   * range. The node has then not saved the list of owners with which it gave the range up. A crash
+   * would undo that move, and make the node an owner again, so the node must keep its copy.
    */
   private isMoveUnsaved(key: string): boolean {
     const { membership, registry, self } = this.node;
@@ -320,11 +322,11 @@ export class OrphanedReplicas {
     this.leaving.delete(key);
   }
 
-  /** Leaves these copies on the disk for a later scan, because an owner has not confirmed them. */
+  /** Leaves these records for a later disk scan, as `owner` has not confirmed that it has them. */
   private giveUp(owner: NodeId, keys: readonly KeyDigest[]): void {
     for (const each of keys) {
-      // The failed call may belong to an earlier scan. It must not affect a copy that has changed
-      // since, or that the owner has already confirmed.
+      // The failed call to the owner may stem from an earlier disk scan. It must not affect a
+      // record that has changed since, or that the owner has already confirmed that it holds.
       if (this.asked(each)?.waiting.has(owner) !== true) continue;
       this.copies.delete(each[0]);
       this.awaited.add(owner);

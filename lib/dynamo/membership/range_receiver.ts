@@ -24,13 +24,13 @@ interface Listing {
   readonly request: number;
   readonly start: Position;
   readonly end: Position;
-  /** The keys of writes that peers may have, and that were being stored when the request came. */
+  /** The keys still being stored when the peer asked, whose writes other nodes may already have. */
   readonly sent: readonly string[];
-  /** What this disk reports to the peer: whether the range is incomplete, and missing disks. */
+  /** Tells the peer if this disk never had the range's full data, and which disks are missing. */
   readonly lacks: Pick<PeerReply & { status: "keys" }, "incomplete" | "missing">;
 }
 
-/** The part of recovery that counts missing disks, and is told when one of its copies has ended. */
+/** The part of recovery that counts missing disks, and is told when a range has been copied. */
 interface RecoveryPart {
   readonly copying: {
     missingIn(start: Position): MissingDisk[];
@@ -86,14 +86,15 @@ export class RangeReceiver {
     const isSenderAlive = sender !== null && node.membership.memberStatus(sender) !== "removed";
     const survivors = node.ring.primaries(range)
       .filter((id) => node.membership.memberStatus(id) !== "removed");
-    // A live sender has every write of its slot. If there is no live sender, the range is copied
-    // from all owners that were not removed, because any of them may hold the last copy of a write.
+    // The owner that hands the range over has every write that it or its predecessors
+    // acknowledged. If there is no such owner, or it was removed, the range is copied from all
+    // owners that were not removed, because any of them may hold the last copy of a write.
     const sources = isSenderAlive ? [sender] : survivors;
     if (sources.some((source) => !node.liveness.isUp(source))) return;
     this.enter(range, sender, sources);
   }
 
-  /** Begins a recovery copy from `owner`, unless the range at `start` is already being copied. */
+  /** Begins to copy the range at `start` from `owner` for recovery, unless a copy is under way. */
   recover(start: Position, owner: NodeId): void {
     if (this.underWay.has(start)) return;
     this.enter(this.node.ring.rangeAt(start), null, [owner], owner);
@@ -188,12 +189,13 @@ export class RangeReceiver {
       return `${node.self} has yet to hear whether this is its last disk`;
     }
     if (asked.purpose === "recovery") {
-      // A recovering owner may copy even from a disk that is being refilled. Otherwise two
-      // recovering owners would wait for each other.
+      // An owner that is copying its data back may copy even from a node that is doing the same.
+      // Otherwise two such owners would wait for each other.
       return owners.includes(from) ? null : `'${from}' does not own it as far as known`;
     }
-    // A source must know of the move before it lists keys. Otherwise it could go on reaping
-    // tombstones of the range, or acknowledging a removed owner's writes, during the copy.
+    // This node must know that the range moves to the peer before it lists the keys. Otherwise it
+    // could go on reaping the range's tombstones, or acknowledging a removed owner's writes, during
+    // the copy.
     const step = node.ring.steps.find((each) => each.range === range);
     if (node.out.guard("source-unaware", step?.receiver !== from)) {
       return `${node.self} has not heard that '${from}' takes over`;
@@ -245,7 +247,7 @@ export class RangeReceiver {
     if (found !== undefined) this.end(found.transfer);
   }
 
-  /** Refuses the listing that waits for this scan, if any, because some keys could not be read. */
+  /** Refuses the peer's request for keys that waits for this scan, if any: some are unreadable. */
   refuseListing(id: number): void {
     const listing = this.takeListing(id);
     if (listing === undefined) return;
@@ -259,7 +261,6 @@ export class RangeReceiver {
     return listing;
   }
 
-  /** Forgets the scan and returns its transfer, or undefined if the scan was for a listing. */
   private takeScan(id: number) {
     const transfer = this.scans.get(id);
     this.scans.delete(id);
@@ -285,20 +286,20 @@ export class RangeReceiver {
     );
   }
 
-  /** Begins a transfer's next phase, or ends a recovery copy, once all sources have been copied. */
+  /** Begins a transfer's next phase, or ends a copy for recovery, after the last source node. */
   private onPassOver(conversation: Conversation, transfer: RangeTransfer): void {
     const { node } = this;
     const { start, end, epoch, sender, mergedFrom } = transfer;
-    // A recovery copy counts only if the range still has the same ends and epoch. Under a later
-    // register, the range may have other owners to copy from.
+    // A copy made for recovery counts only if the range still has the same ends and the same
+    // version (epoch) of its list of owners. A later list may name other owners to copy from.
     if (mergedFrom !== null) this.end(transfer, exactRange(this.node, transfer) !== null);
     else if (transfer.phase === "copying" && transfer.isSenderAlive && sender !== null) {
       transfer.enter("fencing");
       this.node.calls.ask(conversation, sender, { method: "range.fence", start, end, epoch });
     } else {
       transfer.enter("saving");
-      // The range may have been cut during the transfer. The copy counts only for the parts that
-      // still have the transfer's epoch.
+      // The range may have been split during the transfer. The copy counts only for the parts whose
+      // list of owners still has the version (epoch) at which the transfer began.
       for (const part of node.ring.partsOf(transfer)) {
         const range = node.ring.rangeAt(part.start);
         if (node.ring.epochOf(range) !== epoch) continue;
@@ -315,7 +316,7 @@ export class RangeReceiver {
     }
   }
 
-  /** Asks the register writer to make this node an owner, once the `filled` mark is durable. */
+  /** Asks to be put on the range's list of owners, once the disk records that the copy is done. */
   onFilled(id: number): void {
     const { conversation, transfer } = this.find(id);
     const { start, end, epoch, sender } = transfer;

@@ -9,7 +9,7 @@ import type { Caveat, StoredRecord } from "../types/records.ts";
 import type { CausalContext, Siblings } from "../versions/versions.ts";
 
 export type Change =
-  /** A client's put or delete that this node coordinates in the given conversation. */
+  /** A client's put or delete that this node coordinates. `conversation` identifies the request. */
   | {
     readonly kind: "write";
     readonly conversation: number;
@@ -21,8 +21,8 @@ export type Change =
     /** True if the write counts as stored here once it is in memory, before the disk commits it. */
     readonly buffered: boolean;
     /**
-     * True if no other node can coordinate the write. Such a write is sent to the replicas during
-     * its store, even if the last store failed.
+     * True if no other node can coordinate the write. Such a write is sent to the replicas while
+     * the disk is still storing it, even if the last disk write failed.
      */
     readonly isLastResort?: boolean;
   }
@@ -37,9 +37,9 @@ export type Change =
     readonly buffered?: boolean;
     /** The id of the anti-entropy `KeyRepair` that waits for the merge. */
     readonly repair?: number;
-    /** The id of the `KeyPull` of a transfer or refill that waits for the merge. */
+    /** The id of the `KeyPull` (one key's fetch while a range is copied) that awaits the merge. */
     readonly pull?: number;
-    /** True if the source has the mark of a lost record, which is copied with the range. */
+    /** True if the source has only a placeholder for a lost record. The placeholder is copied. */
     readonly isLost?: boolean;
   }
   /** Removes the hint for `target` after a delivery, if the record still has these siblings. */
@@ -73,15 +73,14 @@ export type Read =
   /** A read for `orphan.check`, by which a peer asks whether this node has the same record. */
   | { readonly kind: "orphan"; readonly request: number };
 
-/** A read that waits for the disk. */
 export interface PendingRead {
   readonly key: string;
   readonly read: Read;
   /** Siblings that were still being stored when the read began, and are merged into its result. */
   readonly ahead: Siblings;
   /**
-   * True if the key's range had never been complete on this disk when the read began. A refill that
-   * ends during the load must not make the read's empty result look reliable.
+   * True if this disk had never held the full data of the key's range when the read began. If the
+   * range's data arrives during the load, the read's empty result must still not look reliable.
    */
   readonly isLost: boolean;
 }
@@ -102,15 +101,14 @@ export type StorageCompletion =
     /** True if the record itself is damaged; false if the disk access failed. */
     readonly unreadable: boolean;
   }
-  /** A write's store has begun, and the coordinator may already send the siblings to replicas. */
+  /** The disk has begun to store a write, and the coordinator may already send it to replicas. */
   | { readonly kind: "storing"; readonly conversation: number; readonly siblings: Siblings }
   | {
     readonly kind: "changed";
-    /** True if the record is the mark of a lost record. */
+    /** True if the record is only a placeholder for a damaged record of which no copy was found. */
     readonly isLost?: true | undefined;
     readonly change: Change;
     readonly key: string;
-    /** The record's siblings after the change. */
     readonly siblings: Siblings;
     /** The context to return to the client of a write; null for any other change. */
     readonly context: CausalContext | null;
@@ -120,7 +118,7 @@ export type StorageCompletion =
     readonly change: Change;
     readonly key: string;
     readonly error: DynamoError;
-    /** The context to return to the client if the write's store failed but W replicas have it. */
+    /** The context for the client, if the local commit failed but W replicas have the write. */
     readonly context?: CausalContext | null;
   }
   | {

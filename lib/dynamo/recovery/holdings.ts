@@ -16,21 +16,21 @@ import type { MissingDisk } from "../types/doubt.ts";
 import type { NodeId } from "../types/ids.ts";
 import { lifeOfDirectory, removedDisks } from "./lives.ts";
 
-/** The reasons to copy a range, by precedence: if several apply, the copy gets the first. */
+/** The reasons to copy a range from its other owners. If several apply, the first one counts. */
 const REASONS = ["refill", "new-owner", "removal", "loss"] as const;
 
 /** The progress of copying one range from all its other owners. */
 interface Copy {
   /**
-   * Why the range is copied. With `refill` and `new-owner`, the disk is not trusted for the range
-   * until the copy ends.
+   * Why the range is copied. With `refill` and `new-owner`, the disk must not answer reads of the
+   * range until the copy ends.
    *
    * - `refill`: this disk has replaced another, or is a backup.
-   * - `new-owner`: this node became an owner without a transfer, for example when one register
-   *   overrode another that its writer had not heard of. Or the range got a new owner during a
-   *   refill or while it was incomplete here, so an earlier copy may have asked the wrong owners.
+   * - `new-owner`: this node became an owner without a transfer, for example when one list of
+   *   owners overrode another that its writer had not heard of. Or the range got a new owner during
+   *   a refill or while it was incomplete here, so an earlier copy may have asked the wrong owners.
    * - `removal`: an owner has gone without a successor, so some writes have one copy fewer.
-   * - `loss`: the range was never complete here, and another owner reports that it has the range.
+   * - `loss`: the range's full data was never here, and another owner reports that it has it.
    */
   readonly reason: (typeof REASONS)[number];
   /** The range's other owners, without removed ones, including those already copied from. */
@@ -39,24 +39,24 @@ interface Copy {
   readonly sources: readonly NodeId[];
   /** The disks of the range's owners that have left or were removed without a successor. */
   readonly removed: readonly MissingDisk[];
-  /** The missing disks that the range's other owners have reported. They count towards a doubt. */
+  /** The missing disks that the range's other owners report. Too many mean possible data loss. */
   readonly seen: readonly MissingDisk[];
-  /** True once the range was copied from a disk on which it was complete. */
+  /** True once the range was copied from a disk that had received the range's full data. */
   readonly hasCompleteSource: boolean;
 }
 
 /** The overlap of a range of the new ring with one range of the previous ring. */
 interface Part {
-  /** The part's owners in the previous ring. */
+  /** The nodes that owned this part of the range in the previous ring. */
   readonly had: readonly NodeId[];
-  /** True if this node has become an owner of the part without receiving its data. */
+  /** True if this node became an owner of this part of a range without receiving its data. */
   readonly isUncopied: boolean;
   readonly isIncomplete: boolean;
   readonly copy: Copy | undefined;
 }
 
 /**
- * The stage of this node's refill.
+ * The stage of this node's refill, in which a replaced or rolled-back disk gets its data back.
  *
  * - `untold`: the node is still catching up with the membership. A removal that the node hears of
  *   in this stage may have been repaired long ago, so the removed disk is not counted as missing.
@@ -68,16 +68,16 @@ type Stage = "untold" | "filling" | "done";
 type Stored = Pick<MembershipDocument, "neverComplete" | "unreplaced">;
 
 export class Holdings {
-  /** The unfinished copies, by the start of their range, in the order in which they are tried. */
+  /** The ranges still to be copied from other owners, by start, in the order they are tried. */
   readonly copies = new Map<Position, Copy>();
   /**
-   * The starts of the ranges that were never complete on this disk. The set covers the ranges that
-   * this node owns, and those that it has copied in order to become an owner. The set is saved as
-   * `neverComplete` in the membership document.
+   * The starts of the ranges whose full data this disk has never held. The set covers the ranges
+   * that this node owns, and those that it has copied in order to become an owner. The set is saved
+   * as `neverComplete` in the membership document.
    */
   private incomplete: Set<Position>;
 
-  /** `isComplete` says whether the ranges are complete on a disk with no `neverComplete` list. */
+  /** `isComplete` says whether a disk with no `neverComplete` list has all data of its ranges. */
   constructor(
     private readonly membership: Membership,
     private readonly self: NodeId,
@@ -85,8 +85,9 @@ export class Holdings {
     isComplete: boolean,
   ) {
     this.incomplete = new Set(neverComplete ?? (isComplete ? [] : this.owned));
-    // Resume the `removal` copies that a restart has interrupted. Their ranges need not be stored:
-    // an owner lacks a successor only if every member owns every range, so all ranges are affected.
+    // Resume the copying that makes up for an owner that went without a successor, if a restart
+    // interrupted it. The ranges need not be stored: an owner lacks a successor only if every
+    // member owns every range, so all ranges are affected.
     if (unreplaced.length === 0) return;
     for (const start of this.owned) this.begin(start, "removal", { removed: unreplaced });
   }
@@ -103,7 +104,7 @@ export class Holdings {
       .filter((id) => id !== self && !membership.isGone(id));
   }
 
-  /** The starts of the ranges that this node owns and that were never complete on this disk. */
+  /** The starts of this node's ranges whose full data this disk has never held. */
   get neverComplete(): Position[] {
     return this.isAllComplete ? [] : this.owned.filter((start) => this.wasNeverComplete(start));
   }
@@ -122,13 +123,14 @@ export class Holdings {
   }
 
   /**
-   * Marks all owned ranges as never complete, for a disk that was mistaken for a founder's first.
+   * Marks all owned ranges as never having had all their data on this disk. The disk was mistaken
+   * for the first disk of a founding member, which starts with nothing to copy.
    */
   forget(): void {
     this.incomplete = new Set(this.owned);
   }
 
-  /** True if the disk must not be trusted for the range until its copy has ended. */
+  /** True if the disk must not answer reads of the range until it has copied the range. */
   isFilling(start: Position): boolean {
     const reason = this.copies.get(start)?.reason;
     return reason === "refill" || reason === "new-owner";
@@ -140,8 +142,8 @@ export class Holdings {
   }
 
   /**
-   * Begins to copy all owned ranges. `missingWith` returns the missing disks that an owner reported
-   * when it copied from this disk (`Copying.copiers`).
+   * Begins to copy all owned ranges from their other owners. `missingWith` returns the missing
+   * disks that an owner reported when it copied from this disk (`Copying.copiers`).
    */
   refill(missingWith: (owner: NodeId) => readonly MissingDisk[]): void {
     this.membership.forgetFilled();
@@ -160,7 +162,7 @@ export class Holdings {
     this.copies.set(start, { ...fresh, ...known, others: fresh.sources, reason });
   }
 
-  /** Records that the range was copied from `owner`, which reported the missing disks `seen`. */
+  /** Records that the range was copied from `owner`, which knows the disks `seen` to be missing. */
   onMerged(
     start: Position,
     owner: NodeId,
@@ -169,10 +171,10 @@ export class Holdings {
   ): void {
     const copy = this.copies.get(start);
     if (copy === undefined) return;
-    // A refill marks the range complete after the first complete source. That source may lose its
-    // own disk before the refill ends, and then needs a complete disk to copy from. The early mark
-    // is safe, because `isFilling` still blocks reads. Nothing blocks reads during a `loss` copy,
-    // so such a copy marks the range only in `end`.
+    // A replaced or rolled-back disk marks the range complete once it has copied one source with
+    // the full data. That source may lose its own disk before the other owners are copied, and then
+    // needs a complete disk to copy from. The early mark is safe, because `isFilling` still blocks
+    // reads. Nothing blocks reads during a `loss` copy, so that copy sets the mark only in `end`.
     if (isComplete && copy.reason === "refill") this.setComplete(start, true);
     this.copies.set(start, {
       ...copy,
@@ -182,9 +184,7 @@ export class Holdings {
     });
   }
 
-  /**
-   * Records that a copy from `owner` has failed, so that other ranges and owners are tried first.
-   */
+  /** Notes a failure to copy the range from `owner`, so other ranges and owners are tried first. */
   onFailed(start: Position, owner: NodeId): void {
     const copy = this.copies.get(start);
     if (copy === undefined || !copy.sources.includes(owner)) return;
@@ -193,17 +193,17 @@ export class Holdings {
     this.copies.set(start, { ...copy, sources: [...others, owner] });
   }
 
-  /** Ends the range's copy. The range becomes complete if it was complete on any source. */
+  /** Ends the range's copying. The range is now complete here if any source had its full data. */
   end(start: Position): void {
     if (this.copies.get(start)?.hasCompleteSource === true) this.setComplete(start, true);
     this.copies.delete(start);
   }
 
   /**
-   * Carries the copies and the incomplete ranges over to a new ring, in which ranges may be split,
-   * joined or owned by other nodes. A new range inherits from the old ranges that it overlaps. It
-   * is incomplete if this node got any part without a transfer, or if any part was incomplete and
-   * this node has not just given that part up.
+   * Carries the unfinished copying and the incomplete ranges, whose full data this disk never had,
+   * over to a new ring, in which ranges may be split, joined or owned by other nodes. A new range
+   * inherits from the old ranges that it overlaps. It is incomplete if this node got any part
+   * without a transfer, or if any part was incomplete and this node has not just given it up.
    */
   onRing(before: Ring, after: Ring, stage: Stage): void {
     const { membership, self, incomplete } = this;
@@ -226,7 +226,7 @@ export class Holdings {
     }
   }
 
-  /** Begins or continues the copy that an owned range of the new ring needs, if it needs any. */
+  /** Begins or continues to copy an owned range from its other owners, if a new ring needs that. */
   private copyAfter(
     parts: readonly Part[],
     start: Position,
@@ -240,9 +240,9 @@ export class Holdings {
     const diskOf = (id: NodeId): MissingDisk =>
       removedDisks(membership, [id])[0] ??
         { id, ...lifeOfDirectory(membership.entry(id)?.member.dataId) };
-    // If a part has fewer owners than before, some owner has gone without a successor, and the
-    // remaining owners copy the range. Even an owner that has just received the range by a transfer
-    // copies it again.
+    // If a part of the range has fewer owners than before, some owner has gone without a successor,
+    // and the remaining owners copy the range. Even an owner that has just received the range by a
+    // transfer copies it again.
     const removedFrom = ({ had, isUncopied, copy }: Part): MissingDisk[] => [
       ...copy?.removed ?? [],
       ...!isUncopied && had.length > owners.length
@@ -261,12 +261,12 @@ export class Holdings {
     const reason = REASONS
       .find((each) => parts.some((part) => part.copy?.reason === each || needs[each](part)));
     if (reason === undefined) return;
-    // A copy keeps its progress only if the new range lies within one old range and has the same
-    // owners. A new owner may hold writes that its predecessor lacked.
+    // The copying of a range keeps its progress only if the new range lies within one old range and
+    // has the same owners. A new owner may hold writes that its predecessor lacked.
     const [{ had, copy }] = parts as [Part];
-    // To keep its progress, a copy must also have all present owners among its `others`. Equal
+    // The copying of a range keeps its progress only if `others` has all present owners. Equal
     // lists of owners in the old and the new ring are not enough:
-    // 1. n1 refills. n2 is removed, so n1 drops n2 as a source and counts its disk as missing.
+    // 1. n1 copies its ranges again. n2 is removed, so n1 skips n2 and counts its disk as missing.
     // 2. n2 is admitted again on an empty disk before the range has moved.
     // 3. n2 no longer counts as removed. Unless n1 asks n2 again, n1 overlooks n2's missing disk.
     const isSame = had.join() === owners.join() &&

@@ -11,13 +11,13 @@ import { type MerkleTree, recordDigest } from "./merkle.ts";
 const NOTHING: Digest64 = { high: 0, low: 0 };
 
 export class LeafCheck {
-  /** The id of the disk scan that reads the check's current page. */
+  /** The id of the disk scan that reads the current page of records for the Merkle leaves. */
   scan = 0;
-  /** For each leaf, the xor of the digests of the records that the check has read so far. */
+  /** For each Merkle leaf, the xor of the digests of its records that have been read so far. */
   private readonly found = new Map<number, Digest64>();
   /**
-   * Leaves that changed during the check. The scan may have seen the old record or the new one, so
-   * its result for these leaves is discarded.
+   * Merkle leaves that changed while the disk was scanned. The scan may have seen the old record or
+   * the new one, so its result for these leaves is discarded.
    */
   private readonly changed = new Set<number>();
 
@@ -58,12 +58,12 @@ export class LeafCheck {
     return wrong;
   }
 
-  /** The leaves that changed during the check, and so have to be read from the disk again. */
+  /** The Merkle leaves that changed while the disk was scanned, and so have to be read again. */
   get undecided(): readonly number[] {
     return [...this.changed];
   }
 
-  /** True if the check covers a whole range, and false if it covers one dirty leaf. */
+  /** True if a whole range's Merkle tree is checked against the disk; false if only one leaf is. */
   get isWhole(): boolean {
     return this.last > this.first;
   }

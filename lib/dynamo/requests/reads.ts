@@ -175,8 +175,9 @@ export class Reads {
   }
 
   /**
-   * Counts this node's own record as a reply, if the disk is trusted. If the disk became trusted
-   * only during the load, the record may be from before the disk's refill, and is loaded again.
+   * Counts this node's own record as a reply, if the disk is trusted not to lack writes. If that
+   * trust came only during the load, the record may have been read before the disk got its data
+   * back from the other owners, and is loaded again.
    */
   onOwnRead(
     conversation: Conversation,

@@ -90,8 +90,8 @@ export class Writes {
 
   /**
    * True if this node may commit the write: under a strict quorum, only an owner may. The check is
-   * repeated here because this node may have fenced the range while a delete without a context was
-   * reading.
+   * repeated here because this node may have stopped serving the range, as for a transfer, while a
+   * delete without a context was reading.
    */
   private mayCommit(isPrimary: boolean, { sloppy }: ResolvedOptions): boolean {
     return isPrimary || sloppy;

@@ -21,7 +21,7 @@ export type ErrorCode =
   | "too-many-siblings"
   /** The key is new, and the node holds as many keys as it may. */
   | "too-many-keys"
-  /** The node does not own the key or range, has fenced the range, or knows another ring. */
+  /** The node does not own the key or range, has stopped serving it, or knows another ring. */
   | "wrong-owner"
   /**
    * A peer's request came too late to be carried out safely. There are three cases:
@@ -37,7 +37,7 @@ export type ErrorCode =
   | "record-damaged"
   /** The node cannot serve the request yet, as when its disk may lack data or be outdated. */
   | "recovering"
-  /** The key's range is lost or in doubt, so the key may have values on a missing disk. */
+  /** The key's range may have lost data, so the key may have values on a missing disk. */
   | "range-lost"
   /**
    * The request assumes another ring or membership than the node knows, or asks for a step of a
@@ -50,7 +50,6 @@ export type ErrorCode =
   | "unknown-plan"
   /** The node that was asked, or the peer that asked it, was removed from the cluster. */
   | "removed"
-  /** The peer does not know the method that was called. */
   | "unknown-method";
 
 export interface DynamoError {
@@ -69,10 +68,10 @@ export interface DynamoError {
   readonly unreachable?: readonly NodeId[];
   /** For `too-many-siblings`, a context that covers all present siblings of the key. */
   readonly context?: CausalContext;
-  /** The part of the ring that a listing cannot read. */
+  /** The part of the ring whose keys could not be listed. */
   readonly range?: Span;
   readonly ringVersion?: string;
-  /** The refusing node's register of the range, from which a lagging caller learns the owners. */
+  /** The range's owners as the refusing node knows them, so that a lagging caller can catch up. */
   readonly registers?: readonly RangeRegister[];
 }
 

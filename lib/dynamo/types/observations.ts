@@ -77,13 +77,15 @@ export type Observation =
    * operator must decide.
    */
   | { readonly type: "disk-outdated"; readonly refillable: boolean; readonly reason: string }
-  /** Clients no longer wait for the roll call. `heard` lists the members that have answered. */
+  /**
+   * Clients no longer wait for the roll call, in which this node asks its peers whether its disk is
+   * up to date. `heard` lists the members that have answered.
+   */
   | { readonly type: "boot-checked"; readonly heard: readonly NodeId[] }
-  /** The node has heard of a change of a member's status. */
   | { readonly type: "member"; readonly member: NodeId; readonly memberStatus: MemberStatus }
   /**
    * This node has finished the transfer of a range, and has become one of the range's owners. A
-   * node that is itself the range's register writer emits only `range-moved`.
+   * node that is itself in charge of the range's list of owners emits only `range-moved`.
    */
   | {
     readonly type: "range-taken";
@@ -92,7 +94,7 @@ export type Observation =
     readonly keys: number;
     readonly tookUs: Micros;
   }
-  /** This node, as a range's register writer, has changed an owner of the range. */
+  /** This node, which is in charge of the range's list of owners, has changed an owner. */
   | {
     readonly type: "range-moved";
     readonly range: number;
