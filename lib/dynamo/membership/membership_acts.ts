@@ -1,7 +1,7 @@
 /**
  * Carries out explicit membership changes (SOSP 2007, section 4.8.1). An operator first asks for a
- * plan, which shows what would move, and then commits the plan. The commit is refused if the
- * membership has changed in between.
+ * plan, which shows what would move, and then commits the plan. The commit is refused if this node
+ * has learned in between of a change to the members or their tokens.
  *
  * This class also runs the *tick*, a timer that drives the moving of ranges and the dropping of
  * orphaned copies. The tick fires every `moveTickMs`, and stops when no such work is left.
@@ -129,7 +129,7 @@ export class MembershipActs {
     return [...new Set([...change.members.map(({ member }) => member.id), ...node.peers])];
   }
 
-  /** Returns the progress of all moves of ranges, as far as this node knows it. */
+  /** Lists each range's next move. The progress is known only for ranges that this node copies. */
   transfers(): TransfersState {
     const { node } = this;
     const { ring, membership } = node;
@@ -161,7 +161,7 @@ export class MembershipActs {
 
   /**
    * True if this node may still hold copies of ranges that it has handed over. Under the initial
-   * membership no range has moved, so any orphaned copy is a stand-in's and does not count.
+   * membership it has handed over none, so orphaned copies, such as a stand-in's, do not count.
    */
   private get keepsMovedRanges(): boolean {
     return !this.node.membership.isInitial && !this.orphanedReplicas.isClean;
@@ -181,7 +181,10 @@ export class MembershipActs {
     this.schedule();
   }
 
-  /** Offers each record on this disk to its owners. Returns true once all have confirmed. */
+  /**
+   * Begins to offer each record on this disk to its owners, at most once per start of the node.
+   * Later calls return true once the owners have confirmed all records.
+   */
   offerRecords(): boolean {
     this.wake();
     return this.orphanedReplicas.offerAll();
@@ -208,7 +211,7 @@ export class MembershipActs {
     const { membership, recovery, registry, ring, self, boot, peers } = this.node;
     const earlier = this.ownEntry;
     const entry = this.ownEntry = membership.entry(self);
-    // While the cluster is restored from snapshots, this node keeps the status `left`. The members
+    // While this node waits for a restore from snapshots, it keeps the status `left`. The members
     // do not poll a node that has left, so they would not hear that it is leaving again.
     if (entry?.memberStatus !== "left" || recovery.restoring !== null) return;
     const wasOwn = earlier?.memberStatus !== "left" && earlier?.member.dataId === boot.dataId;
@@ -253,8 +256,8 @@ export class MembershipActs {
   }
 
   /**
-   * Reassigns tokens that concurrent membership changes have left with the wrong nodes. Of the
-   * members that are up and not leaving, only the one with the lowest id does so.
+   * Reassigns the tokens of leaving or former members, or gives tokens to a member that has none.
+   * This node acts only if it has the lowest id of the members that seem up and are not leaving.
    */
   private amend(): void {
     const { node } = this;
@@ -275,8 +278,9 @@ export class MembershipActs {
   }
 
   /**
-   * True if this node was removed, or if it has nothing to wait for: no token to reassign, no range
-   * to move or join, no range closed to requests, no orphaned copy to drop and no leave to finish.
+   * True if this node or its data directory was removed, or if the node has nothing to wait for: no
+   * token to assign, no range to move or join, no range closed to requests, no orphaned copy to
+   * look for or drop, and no leave to finish.
    */
   get isAtRest(): boolean {
     const { node } = this;

@@ -2,7 +2,7 @@
  * Finds the differences between two nodes' views of the membership. Each entry belongs to one of
  * 256 *parts*, chosen by its id or position, and each part has a digest. Two nodes compare their
  * digests, and exchange only the entries of the parts that differ. In a cluster of 1,000 nodes, one
- * change then costs a few kilobytes, while the whole view has hundreds of kilobytes.
+ * changed entry then costs a few kilobytes, while the whole view can have hundreds of kilobytes.
  */
 import { digest64 } from "../util/digest.ts";
 import { fingerprintOfAll } from "../util/fingerprint.ts";
@@ -64,7 +64,10 @@ function digestsByPart(digests: PartDigests): Map<number, string> {
   return new Map(pairs.map(([, part = "", digest = ""]) => [parseInt(part, 16), digest]));
 }
 
-/** Returns the membership entries in the given parts, except those that the peer has `sent`. */
+/**
+ * Returns the membership entries in the given parts, except those that the peer has `sent`. With
+ * `ERA_PART`, a reaping era above the peer's is returned too, with the record of any restores.
+ */
 export function entriesIn(
   state: MembershipState,
   parts: readonly number[],

@@ -308,17 +308,17 @@ function tokensFor(staying: readonly RingMember[], { ring }: Membership): Token[
 
 /**
  * Returns the random generator for a plan. Its seed is the ring's tokens and the newcomer's id, so
- * all members draw the same tokens for one newcomer, while concurrent newcomers draw differently.
+ * members with the same ring draw alike for one newcomer, and differently for different newcomers.
  */
 export function diceOf(ring: Ring, newcomer: NodeId): Random {
   return randomFrom(`${fingerprintOfAll(ring.state.tokens)} ${newcomer}`);
 }
 
 /**
- * Returns a change that repairs the tokens after concurrent membership changes. For example, one
- * plan may give a partition to n3 while another plan lets n3 leave. The change gives such
- * partitions to members that stay. If there are no such partitions, it gives tokens to one member
- * that has none. Call this only while `Membership.isSound` is false.
+ * Returns a change that repairs the tokens, usually after concurrent membership changes. For
+ * example, one plan may give a partition to n3 while another plan lets n3 leave. The change gives
+ * such partitions to members that stay. If no leaving or former member holds a token, it gives
+ * tokens to one member that has none. Call this only while `Membership.isSound` is false.
  */
 export function amendment(membership: Membership, tokensPerNode: number): MembershipState {
   if (membership.orphans().length === 0) return placeEmptyHanded(membership, tokensPerNode);

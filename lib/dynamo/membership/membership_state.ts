@@ -11,14 +11,16 @@ export interface MemberEntry {
   /** The entry's version. It starts at 1, and a node that changes the entry raises it by one. */
   readonly version: number;
   /**
-   * The ids of the data directories that the node had when it was removed. The node cannot join
-   * again with one of them. An entry with a longer list wins, whatever its version: see `isNewer`.
+   * The ids of the data directories that the node was known to have at each of its removals. The
+   * node cannot join again with one of them. An entry with a longer list wins, whatever its
+   * version: see `isNewer`.
    */
   readonly removedData?: readonly string[];
   /**
    * Set when a member from the initial configuration only adds its data directory or `epochsFrom`
-   * to its membership entry, and kept if that member leaves or is removed. With this flag, the
-   * member's address is taken from the configuration of the present start, not from the entry.
+   * to its membership entry. With this flag, the member's address is taken from the configuration
+   * of the present start, not from the entry. The flag is kept if the member leaves or is removed,
+   * and dropped if it announces a new address or joins again.
    */
   readonly asInitial?: true;
   /**
@@ -35,15 +37,16 @@ export interface MemberEntry {
   readonly epochsFrom?: number;
 }
 
-/** The parts of the membership that differ from the initial configuration, as plain JSON. */
+/** Some or all of the membership's differences from the initial configuration, as plain JSON. */
 export interface MembershipState {
   readonly members: readonly MemberEntry[];
   /** The partitions whose planned owner has changed. Only `equal-partitions` has such tokens. */
   readonly tokens: readonly Token[];
   readonly registers: readonly RangeRegister[];
   /**
-   * The cluster's era, absent while it is 0. The era goes up while tombstones are reaped, so that
-   * nodes can tell old copies of records from new ones: see `repair/reaping.ts`.
+   * The cluster's era, by which nodes tell old copies of records from new ones. It goes up while
+   * tombstones are reaped (`repair/reaping.ts`), and in a restore from snapshots. It is absent
+   * while it is 0, and may be left out of a partial state.
    */
   readonly era?: number;
   /** The cluster's restores from snapshots, if any. A merge ignores them if `era` is absent. */
@@ -52,7 +55,7 @@ export interface MembershipState {
 
 /** The restores of all disks that a cluster has gone through: see `recovery/restore.ts`. */
 export interface Restored {
-  /** The era of reaping at which the last restore began. It names the history since then. */
+  /** The new era of reaping that the last restore has set. It names the history since then. */
   readonly era: number;
   readonly names: readonly string[];
   /**
@@ -81,8 +84,8 @@ export interface MembershipDocument {
   /** Each other member's latest known start and disk state; absent if this node knows none. */
   readonly peers?: readonly PeerLife[];
   /**
-   * The starts of the ranges for which this disk was never known to have all the data: see
-   * `recovery/holdings.ts`.
+   * The starts of the ranges that this node owns or has copied to take over, but for which its disk
+   * was never known to have all the data: see `recovery/holdings.ts`.
    */
   readonly neverComplete?: readonly Position[];
   /**
@@ -90,11 +93,14 @@ export interface MembershipDocument {
    * this node has copied the affected ranges again from the remaining owners.
    */
   readonly unreplaced?: readonly MissingDisk[];
-  /** Set until a new disk learns the cluster's era of reaping: see `recovery/trust.ts`. */
+  /** Set while a new disk's era of reaping is 0 and means "unknown": see `recovery/trust.ts`. */
   readonly blank?: true;
-  /** While this disk is refilled from peers, the last known state of the disk that it replaces. */
+  /**
+   * While this disk is refilled from peers, the last known state of the disk that it replaces.
+   * Absent if no disk counts as missing, as is usual after a restore of all disks.
+   */
   readonly replaced?: Life;
-  /** The boot numbers of this node's earlier starts whose data this disk was found to lack. */
+  /** The boot numbers of up to 16 starts of this node whose data this disk was found to lack. */
   readonly olderThan?: readonly number[];
   /** The cluster's record of possible data loss from missing disks: see `recovery/doubts.ts`. */
   readonly doubts?: DoubtRecord;
