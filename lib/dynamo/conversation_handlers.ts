@@ -48,11 +48,11 @@ type AnyCoordinator =
   | KeyLookup
   | ReadRepair;
 
-/** A call that got no reply, or whose reply had to be discarded. */
+/** A call that the host has reported as failed, or whose reply had to be discarded. */
 interface FailedCall {
   readonly to: NodeId;
   readonly reason: string;
-  /** True if the peer certainly never received the call. */
+  /** True if the peer certainly did not carry the call out. */
   readonly undelivered: boolean;
 }
 
@@ -64,7 +64,7 @@ export interface Silence {
   readonly key: string | null;
   /**
    * True if the failure detector should count the silence against the late nodes. False if the
-   * client's timeout is below `patienceMs`, because such a timeout may be too short for any reply.
+   * request's timeout is below `patienceMs`, because such a timeout may be too short for any reply.
    */
   readonly isEvidence?: boolean;
   /** When to check the conversation for late nodes again. Null means no further check. */
@@ -77,8 +77,8 @@ interface ConversationHandler<C extends Coordinator = Coordinator> {
   /** Handles the timeout of the whole conversation, or of one of its calls. */
   onTimeout(parts: Parts, conversation: Conversation<C>): void;
   /**
-   * Checks for nodes that have not answered within `patienceMs`. A request or background exchange
-   * without this handler simply waits for its timeout.
+   * Checks for nodes that have not answered in time, normally within `patienceMs`. Work without
+   * this handler simply waits for its timeout.
    */
   onPatienceOver?(parts: Parts, conversation: Conversation<C>): Silence;
   /** Receives this node's own record, which the conversation has asked the disk for. */

@@ -32,9 +32,9 @@ type Requester =
   | { readonly kind: "client"; readonly request: number; readonly isLastResort?: true }
   /** A peer that forwarded a read. */
   | { readonly kind: "peer"; readonly request: number }
-  /** A peer that forwarded a write. All duplicates of the forwarded write get the same reply. */
+  /** A peer that forwarded a write. Duplicates get the same outcome while it is remembered. */
   | { readonly kind: "forward"; readonly requestId: string }
-  /** Background work that this node began, and for which no requester waits. */
+  /** This node itself, for background work such as a gossip round or a repair. */
   | { readonly kind: "self" };
 
 export interface Conversation<C extends Coordinator = Coordinator> {
@@ -62,14 +62,14 @@ export interface Call {
 
 /** How recently and how quickly a peer has responded. `Hedges` detects overload from this data. */
 interface Signs {
-  /** When the peer last answered a call. */
+  /** When the peer last answered a call that this node was still waiting for. */
   answeredAt: Micros;
-  /** When the last reply or request arrived from the peer. */
+  /** When the last request, or reply that was still awaited, arrived from the peer. */
   heardAt: Micros;
   /** The peer's latest delay: how long a reply took, or how long a late call had been open. */
   delayUs: Micros;
   delayAt: Micros;
-  /** The delay of the peer's quickest recent reply; 0 before the first reply. */
+  /** An estimate of the delay of the peer's quickest recent reply; 0 before the first sample. */
   quickestUs: Micros;
 }
 
@@ -82,7 +82,7 @@ const NO_SIGNS: Readonly<Signs> = {
 };
 /**
  * In this time, a peer's quickest recent delay (`quickestUs`) can grow two- to threefold. Without
- * this growth, a link that has become slower for good would always look busy.
+ * this growth, a link that has become slower for good could always look busy.
  */
 const QUICKEST_GROWS_US = 60_000_000;
 
@@ -92,8 +92,8 @@ interface Debt {
   /** The number of open calls to the peer. */
   calls: number;
   /**
-   * When the peer's present silence began: at its last message, or when `calls` last rose from 0,
-   * whichever is later. The time has a meaning only while the peer has an open call.
+   * When the peer's present silence began: at its last request or awaited reply, or when `calls`
+   * last rose from 0, whichever is later. The time has a meaning only while a call is open.
    */
   since: Micros;
   /** A moving average of how long the peer is silent before a reply; 0 before the first reply. */
@@ -111,7 +111,7 @@ interface Members {
 
 /** The weight of the newest sample in `Debt.silenceUs`, as in TCP's round-trip time (RFC 6298). */
 const NEWEST = 1 / 8;
-/** A peer is late only if its silence lasts more than this many times its usual silence. */
+/** `isLate` holds only if a peer's silence lasts more than this many times its usual silence. */
 const LATE_FACTOR = 4;
 
 export class Conversations implements PeerView {
@@ -280,7 +280,7 @@ export class Conversations implements PeerView {
   /**
    * True if the node owes a reply, and has been silent for longer than both `afterUs` and
    * `LATE_FACTOR` times its usual silence. A late node need not have failed, but a forwarded
-   * request goes to other nodes first.
+   * request usually goes to other nodes first.
    */
   isLate(node: NodeId, afterUs: Micros, now: Micros): boolean {
     const debt = this.debts.get(node);

@@ -14,13 +14,16 @@ export interface Counters {
   forwards: number;
   /** Read repairs that this node has begun, one for each stale replica. */
   readRepairs: number;
-  /** Calls to peers that failed while they were still awaited. Error replies do not count. */
+  /** Awaited calls to peers that the host reported as failed. Most timeouts do not count. */
   callsFailed: number;
-  /** Times that a get or put found a peer to be late, normally after `patienceMs`. */
+  /** Times that a peer left a get or put unanswered for `patienceMs`, or for a shorter timeout. */
   silences: number;
   /** Times that overload kept a request from asking a further node in place of a late one. */
   hedgesSkipped: number;
-  /** Reads and changes of single records that failed on the disk. Scans and saves do not count. */
+  /**
+   * Reads and changes of single records that failed on the disk. A buffered write that was already
+   * acknowledged from memory does not count.
+   */
   storageFailures: number;
   /** Gossip rounds that this node has begun, one for each peer that it contacted. */
   gossipRounds: number;
@@ -34,13 +37,16 @@ export interface Counters {
   exchangesFailed: number;
   /** The total number of ranges in the anti-entropy exchanges that this node has begun. */
   treesCompared: number;
-  /** Keys that were reconciled with a peer in anti-entropy exchanges that this node began. */
+  /**
+   * Keys that were reconciled with a peer in anti-entropy exchanges that this node began. A key may
+   * also count if the peer's copy is damaged, and is left for the peer to repair.
+   */
   keysRepaired: number;
   /** Tombstones that this node has removed from its disk in rounds of reaping that it led. */
   reaped: number;
   /** Damaged records that were repaired, from other nodes' copies or from this node's cache. */
   recovered: number;
-  /** Ranges that this node has taken over, unless it published their new list of owners itself. */
+  /** Ranges that this node has taken over, counted only if a peer's reply confirmed the move. */
   rangesTaken: number;
   /** Records that this node has fetched and merged, in transfers and in refills. */
   keysTaken: number;
@@ -56,7 +62,7 @@ export interface Counters {
 /** The failure detector's view of one peer. */
 export interface PeerHealth {
   readonly up: boolean;
-  /** The suspicion level. Null if gossip is off, or if the peer is not watched yet. */
+  /** The suspicion level. Null if the peer is not watched yet, and usually if gossip is off. */
   readonly phi: number | null;
   /** Why the peer is believed down. Null if the peer is believed up, or is not watched yet. */
   readonly cause: DownCause | null;

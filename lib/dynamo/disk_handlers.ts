@@ -98,7 +98,7 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
   },
   "listing": {
     "scanned": afterDamageCheck(({ damagedRecords, listings }, page, damage) => {
-      // A client is listing keys, so repair the damaged records before a background scan does.
+      // A client is listing keys, so repair the damaged records now instead of in the background.
       for (const key of damage.keys) damagedRecords.recoverAfterPause(key);
       listings.scans.onScanned(page);
     }),
@@ -125,13 +125,14 @@ export function onDiskEvent(
 /** The records in a scanned page that could not be read. */
 interface Damage {
   readonly keys: readonly string[];
-  /** False if the scan met damaged records whose keys are unreadable and not yet looked up. */
+  /** False if the scan met damaged records whose unreadable keys must still be asked of peers. */
   readonly areKeysKnown: boolean;
 }
 
 /**
  * Wraps the handler of a scan with the treatment of damaged records. The wrapper rewrites each
- * damaged record that is still cached, notes the others for repair, and tells the Merkle trees.
+ * damaged record that is still cached, notes the others for repair if this node owns their keys,
+ * and tells the Merkle trees.
  */
 function afterDamageCheck(
   handle: (parts: Parts, page: Event & { kind: "scanned" }, damage: Damage) => void,

@@ -14,11 +14,11 @@ export type Due =
       | "era"
       | "membership";
   }
-  /** The replies to a read are late, so the read should ask the replicas that it held back. */
+  /** The replies to a read are late, so the read may ask replicas that it has held back. */
   | { readonly kind: "read-late"; readonly conversation: number }
   /** The timeout of a single call. If the call is still open, the work that made it times out. */
   | { readonly kind: "call-silent"; readonly conversation: number; readonly call: number }
-  /** At `patience`, work that awaits replies checks for silent nodes. At `timeout`, it expires. */
+  /** At `patience`, work that awaits replies may check for silent nodes. At `timeout`, it ends. */
   | {
     readonly kind: "patience" | "timeout";
     readonly conversation: number;
