@@ -47,6 +47,7 @@ export class Liveness {
   /**
    * True if the node owes an answer and has sent nothing for a short time. The node need not be
    * suspected yet, but a forward prefers other nodes, since a forwarded write cannot be undone.
+   * Always false with gossip off.
    */
   isOverdue(node: NodeId): boolean {
     return this.isLate(node, OVERDUE_PER_PATIENCE);
@@ -97,11 +98,14 @@ export class Liveness {
     return (node) => this.isUp(node);
   }
 
-  /** Notes what a member reports of its boot and disk, and saves a new boot or incarnation. */
+  /**
+   * Notes what a member reports of its boot and disk, and saves a new boot or incarnation. A new
+   * boot may be ignored, for example while its disk could still prove to be a backup.
+   */
   noteLife(peer: NodeId, life: Life, status: LifeStatus): void {
     if (!this.node.membership.isActive(peer)) return;
     const isNewStart = this.node.lives.note(peer, life, status);
-    // The peer has restarted, so earlier failed calls say nothing about its new process.
+    // This start of the peer is new to this node, so the failed calls may be from before it.
     if (isNewStart && this.node.detector.onContact(peer, this.node.out.now)) this.noteHealth(peer);
     if (this.node.lives.isChanged) this.node.registry.save();
   }

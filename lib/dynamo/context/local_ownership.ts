@@ -35,7 +35,7 @@ export class LocalOwnership {
       !this.node.ring.planned(range).includes(this.node.self);
   }
 
-  /** True if this node owns the key, but its disk has never had all data of the key's range. */
+  /** True if this node owns the key, but its disk counts as never having had the whole range. */
   wasNeverComplete(key: string): boolean {
     const { recovery: { holdings }, ring, self } = this.node;
     if (holdings.isAllComplete) return false;
@@ -93,8 +93,8 @@ export class LocalOwnership {
 
   /**
    * True if this node may serve the key as an owner: the ring lists it as one, it has not stopped
-   * serving (fenced) the range, and it is not still finding out after a restart which ranges it
-   * owns.
+   * serving (fenced) the range, and it is not waiting to learn which ranges it owns, as it does
+   * after a restart.
    */
   isPrimaryOf(key: string): boolean {
     if (this.node.out.guard("ranges-unknown", !this.node.recovery.knowsItsRanges)) return false;
@@ -115,11 +115,12 @@ export class LocalOwnership {
   }
 
   /**
-   * Chooses a node to ask in place of `node`, which has failed or is late; undefined if there is
-   * none. The choice is the new owner that has replaced `node`, if any, and otherwise a stand-in.
+   * Chooses a node to ask in place of `node`, for example because `node` has failed or is late;
+   * undefined if there is none. The choice is the new owner that has replaced `node`, if the
+   * request has not asked that owner yet, and otherwise a stand-in if the quorum is sloppy.
    *
-   * The new owner is chosen only if `node` can no longer answer (`isOver`). A new owner inherits
-   * the former owner's data, so counting the answers of both would count one copy twice.
+   * The new owner is asked as an owner only if no answer of `node` is pending (`isOver`). A new
+   * owner inherits the former owner's data, so counting both answers would count one copy twice.
    */
   replacement(
     placement: Placement,

@@ -1,8 +1,8 @@
 /**
- * Encodes the *counts* of gossip: each node's heartbeat and its disk's number of writes. Only these
- * numbers change all the time. If two nodes agree on the rest of every gossip state, they exchange
+ * Encodes the *counts* of gossip: each node's heartbeat and its disk's number of writes. Usually
+ * only these numbers change. If two nodes agree on the rest of every gossip state, they exchange
  * the counts in the order of the node ids, without the ids. Each count is sent as a difference,
- * which usually takes one or two characters.
+ * which often takes only one or two characters.
  */
 import { decodeNumbers, encodeNumbers } from "../util/vlq.ts";
 

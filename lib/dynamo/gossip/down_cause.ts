@@ -6,7 +6,7 @@ export type DownCause =
   | "silent"
   /** A call could not be delivered, as when the port is closed, or got the error `removed`. */
   | "refused"
-  /** Calls have failed or been late at least three times since the node's last message. */
+  /** Calls to the node have failed or been late at least three times in a row, none refused. */
   | "unanswered";
 
 /** Describes the cause for people, such as "phi 9.1: no heartbeat". `phi` is null if unknown. */

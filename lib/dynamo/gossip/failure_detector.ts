@@ -1,22 +1,21 @@
 /**
  * Decides which peers this node believes to be up. Each node has its own belief, which needs no
- * agreement. Requests avoid a peer that is believed down, but the peer stays a member (SOSP 2007,
- * section 4.8.3). There are two kinds of evidence:
+ * agreement. Requests avoid a peer that is believed down if they can, but the peer stays a member
+ * (SOSP 2007, section 4.8.3). There are two kinds of evidence:
  *
  * - *Heartbeats*, which gossip spreads. The suspicion level phi says how unlikely the present
  *   silence would be if the peer were alive: phi = -log10(1 - F(elapsed)), where F is the
  *   distribution of the gaps between heartbeats (Hayashibara et al., 2004). Gaps are measured in
- *   the longer of the two nodes' gossip intervals, so slow gossip on either side causes no
- *   suspicion.
+ *   the longer of the two nodes' gossip intervals, to allow for slow gossip on either side.
  * - *Failed calls*, which give evidence sooner, but only about the path from this node. After
- *   enough failures in a row, the peer is believed down until a message arrives from it, or until
- *   other nodes report that it has restarted.
+ *   enough failures in a row, the peer is believed down until it sends a request or a timely
+ *   reply, or until this node records a new start of the peer.
  */
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { DownCause } from "./down_cause.ts";
 
 interface DetectorConfig {
-  /** The phi at which a node is believed down. In theory, 8 means one mistake in 10^8 checks. */
+  /** The phi at which a node is believed down. In theory, 8 is one mistake in 10^8 heartbeats. */
   readonly phiThreshold: number;
   /** How many of the latest gaps between heartbeats are remembered for each peer. */
   readonly phiWindow: number;
@@ -24,7 +23,7 @@ interface DetectorConfig {
 
 /** A refused call, such as to a closed port, weighs enough for the peer to be believed down. */
 const REFUSED_WEIGHT = 3;
-/** How much a call counts against a peer if it is cut off, or unanswered after `patienceMs`. */
+/** How much a failure other than a refusal, such as a late gossip reply, counts against a peer. */
 const UNANSWERED_WEIGHT = 1;
 /** The total weight of failed calls in a row at which a peer is believed down. */
 const SUSPECT_WEIGHT = 3;
@@ -54,9 +53,9 @@ interface Peer {
   /** A ring buffer of the latest heartbeat gaps, in intervals. `next` is the index to write. */
   readonly gaps: number[];
   next: number;
-  /** The cached mean and deviation of `gaps`. Each new gap resets the cache to null. */
+  /** The cached mean and deviation of `gaps`, each raised to at least 1. Null after a new gap. */
   usual: UsualGap | null;
-  /** The total weight of the calls that have failed since the peer's last message or restart. */
+  /** The total weight of failed or late calls since the peer's last accepted message or start. */
   failures: number;
   /** True if one of the calls counted in `failures` was refused. */
   refused: boolean;
@@ -94,9 +93,9 @@ export class FailureDetector {
   }
 
   /**
-   * Records a gossip tick at `now`, and that the next tick is due at `next`. A late tick means that
-   * this node was paused, for example by a long garbage collection or a laptop's sleep. It could
-   * not receive heartbeats during the pause, so the delay does not count as any peer's silence.
+   * Records a gossip tick at `now`, and that the next tick is due at `next`. A tick is late if, for
+   * example, a long garbage collection or a laptop's sleep has paused this node. The node may have
+   * missed heartbeats meanwhile, so the delay does not count as any peer's silence.
    */
   looked(now: Micros, next: Micros): void {
     const lateUs = Math.max(0, now - this.nextLookAt);
@@ -143,7 +142,7 @@ export class FailureDetector {
     return true;
   }
 
-  /** Counts a refused, cut-off or late call. Returns true if the node has just become a suspect. */
+  /** Counts a refused, cut-off or late call. Returns true if the node must now be reported down. */
   onFailure(node: NodeId, refused: boolean): boolean {
     const peer = this.peers.get(node);
     if (peer === undefined) return false;
@@ -187,7 +186,10 @@ export class FailureDetector {
     return peer.refused ? "refused" : "unanswered";
   }
 
-  /** Returns the peers that have gone down or come up since their state was last reported. */
+  /**
+   * Returns the peers that have gone down or come up since their state was last reported, and notes
+   * their new state as reported.
+   */
   changes(now: Micros): { readonly node: NodeId; readonly up: boolean }[] {
     const changed: { node: NodeId; up: boolean }[] = [];
     for (const [node, peer] of this.peers) {
@@ -226,13 +228,13 @@ function deviationsAt(phi: number): number {
 
 /**
  * Returns -log10 of the probability that a normally distributed gap exceeds `elapsed`. The tail is
- * computed by a logistic approximation, with an error below 1.5e-4. Unlike 1 - F, the approximation
- * does not round to 0 for long gaps.
+ * computed by a logistic approximation, which is within 1.5e-4 of the true probability. Unlike
+ * 1 - F, the approximation does not round to 0 for long gaps.
  */
 export function phiOf(elapsed: number, mean: number, deviation: number): number {
   const y = (elapsed - mean) / deviation;
   const exponent = -y * (1.5976 + 0.070566 * y * y);
-  // Both branches compute -log10(e / (1 + e)) for e = exp(exponent), without overflow or underflow.
+  // Both branches compute -log10(e / (1 + e)) for e = exp(exponent), so that `exp` cannot overflow.
   if (exponent > 0) return Math.log1p(Math.exp(-exponent)) / Math.LN10;
   return (Math.log1p(Math.exp(exponent)) - exponent) / Math.LN10;
 }

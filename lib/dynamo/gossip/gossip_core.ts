@@ -18,7 +18,7 @@ export interface NodeState extends Life {
   readonly id: NodeId;
   readonly heartbeat: number;
   readonly intervalMs: number;
-  /** Whether the node's disk may be a backup or lack data. Absent if neither holds (`settled`). */
+  /** Set while the node has yet to confirm that its disk is its latest, or to refill the disk. */
   readonly status?: Exclude<LifeStatus, "settled">;
 }
 
@@ -67,7 +67,7 @@ export function stateOf(line: StateLine): NodeState {
   return status === undefined ? state : { ...state, status };
 }
 
-/** A summary of the known states, with just enough of each to tell which side has the newer one. */
+/** A summary of the known states, with enough of each to tell which side has the newer one. */
 export type Digest = readonly DigestLine[];
 type DigestLine = readonly [
   id: NodeId,
@@ -115,7 +115,7 @@ export class GossipCore {
   /**
    * Chooses the length of the next adaptive interval: the shortest after a change, and otherwise a
    * longer one than the last, up to a limit. The length must not change within an interval, because
-   * peers are told the length and expect the next heartbeat by its end.
+   * peers are told the length and use it to judge this node's silence.
    */
   adapt(): void {
     if (!this.adaptive) return;
@@ -228,7 +228,7 @@ export class GossipCore {
 
   /**
    * Stores each of the given states that is newer than the known one, except this node's own.
-   * Returns the stored states, and for each whether its node has restarted.
+   * Returns the stored states, each with `restarted` set if its incarnation has risen.
    */
   absorb(states: readonly NodeState[]): News[] {
     const news: News[] = [];
@@ -245,7 +245,7 @@ export class GossipCore {
   /**
    * Adopts each heartbeat in `theirs` that is newer than the known one, with its count of disk
    * writes. `theirs` holds a peer's values of both numbers for each gossip state in the snapshot
-   * `told`. Returns the changed states.
+   * `told`. Skips this node and non-members. Returns the changed states.
    */
   advance(told: Known, theirs: Counts, isMember: (id: NodeId) => boolean): News[] {
     const news: News[] = [];
