@@ -3,12 +3,12 @@
  * planned to own. A former owner has such copies, and so has a stand-in whose hints have ended.
  *
  * An orphaned copy may be one of the W copies with which a write was acknowledged. So the node
- * drops the copy only after every current owner has confirmed that it holds the copy's versions. An
- * owner whose record differs is sent the copy first.
+ * drops the copy only after each node that owned the key when the copy was found has confirmed that
+ * it holds the copy's versions. An owner whose record differs is sent the copy first.
  *
- * The node finds orphaned copies in a *pass*, which scans its disk page by page. A pass is due
- * after a change of the ring, and after a restart if the disk may hold such copies. Passes are
- * repeated until no copy has had to stay. A copy whose last hint has just ended needs no scan.
+ * The node finds orphaned copies in a *pass*, which scans its disk page by page. A pass is due when
+ * the disk may hold such copies, for example after a change of the ring. Passes are repeated until
+ * no copy has had to stay. A copy whose last hint has just ended usually needs no scan.
  *
  * A missing disk that has returned offers all its records to their owners in the same way, but
  * keeps the records that it owns (`recovery/copying.ts`).
@@ -25,18 +25,18 @@ import type { Siblings } from "../versions/versions.ts";
 /** While the disk is busy, the scan for orphaned copies reads at most one page in this interval. */
 const BUSY_PAGE_MS = 250;
 /**
- * The most pages of records that may wait in memory to be dropped after their hints have ended. Any
- * further such records are left for a scan of the disk to find.
+ * The most pages of records that may queue in memory, after their hints have ended, until their
+ * owners are asked whether they hold them. Further records are left for a scan of the disk to find.
  */
 const DELIVERED_PAGES = 4;
 
-/** A call to one owner: either a check of orphaned copies, or the put of one copy that it lacks. */
+/** A call that asks an owner whether it holds some records, or sends it one that it may lack. */
 export class OrphanCall {
   readonly kind = "orphan";
   constructor(
     readonly id: number,
     readonly owner: NodeId,
-    /** The keys that the owner is asked about, with this node's digests when the call was sent. */
+    /** The keys that the owner is asked about, with the digests of the records as found here. */
     readonly keys: readonly KeyDigest[],
   ) {}
 }
@@ -71,12 +71,12 @@ export class OrphanedReplicas {
   /**
    * True if scans for orphaned copies read whole pages even during an overload, because a node's
    * leave, or the end of a warning of possible data loss, may wait for them. A change of the ring
-   * and `offerAll` set the flag. It is cleared when a hint ends while no other cleanup is pending.
+   * and `offerAll` set the flag. `onHintDone` may clear it, if no other cleanup is pending.
    */
   private isAfterMove = false;
   /** The progress of offering all records to their owners, which happens at most once per boot. */
   private offer: "none" | "under-way" | "done" = "none";
-  /** The id of the disk scan that is looking for orphaned copies; null if none is under way. */
+  /** The id of the disk access that reads a page in search of orphaned copies; null if none. */
   private scan: number | null = null;
   private lookedAt: Micros = 0;
   /** This node's era, its counter for reaping tombstones, when the latest page's scan began. */
@@ -87,7 +87,7 @@ export class OrphanedReplicas {
   private readonly copies = new Map<string, Copy>();
   /** The keys whose copies all owners have confirmed, and that the disk is still dropping. */
   private readonly leaving = new Set<string>();
-  /** The records for which a hint has ended, and whose owners have yet to be asked about them. */
+  /** The records that may be orphaned by the end of a hint, until their owners are asked. */
   private readonly delivered = new Map<string, Copy>();
   /**
    * The owners that were down or failed to confirm that they hold a record, so that this node could
@@ -125,8 +125,9 @@ export class OrphanedReplicas {
   }
 
   /**
-   * Queues a record for its owners' confirmation after one of its hints has ended, if this node
-   * neither owns the key nor is planned to. `siblings` are the record's versions on the disk.
+   * Queues a record for its owners' confirmation after an attempt to remove one of its hints, if
+   * this node neither owns the key nor is planned to. `siblings` are the record's versions on the
+   * disk. If the queue is full, requests a scan of the disk instead.
    */
   onHintDone(key: string, siblings: Siblings): void {
     if (siblings.length === 0 || !this.node.ownership.isForeign(key)) return;
@@ -135,7 +136,7 @@ export class OrphanedReplicas {
     else this.delivered.set(key, this.copyOf({ key, siblings }, this.node.membership.era));
   }
 
-  /** Offers each record on this disk to its owners. Returns true once all have confirmed. */
+  /** Offers each readable record to its owners, once per boot. Returns true once all confirmed. */
   offerAll(): boolean {
     if (this.offer === "none") {
       this.offer = "under-way";
@@ -273,7 +274,7 @@ export class OrphanedReplicas {
     this.giveUp(call.owner, call.keys);
   }
 
-  /** Returns the record that an owner was asked about, if it is unchanged and still unconfirmed. */
+  /** Returns the record with this key and digest, if its owners are still being asked about it. */
   private asked([key, digest]: KeyDigest): Copy | undefined {
     const copy = this.copies.get(key);
     return copy?.digest === digest ? copy : undefined;
@@ -337,8 +338,8 @@ export class OrphanedReplicas {
   // The asked side --------------------------------------------------------------------------------
 
   /**
-   * Answers a peer that wants to drop orphaned copies. The answer lists each key for which this
-   * node cannot confirm that it holds exactly the peer's versions.
+   * Answers a peer that offers records, usually to drop its orphaned copies. The answer lists each
+   * key for which this node cannot confirm that it holds exactly the peer's versions.
    */
   onAsked(request: number, keys: readonly KeyDigest[]): void {
     const { node } = this;

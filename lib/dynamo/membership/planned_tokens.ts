@@ -1,9 +1,9 @@
 /**
- * Derives from the members' entries which node should hold each token (SOSP 2007, section 6.2).
+ * Derives from the membership which node should hold each token (SOSP 2007, section 6.2).
  *
  * Under `equal-partitions`, the tokens are fixed partitions that change owners. Under the other
- * partitionings, each node has tokens of its own, which vanish when the node begins to leave or is
- * removed.
+ * partitionings, each node has tokens of its own. They usually vanish when the node begins to leave
+ * or is removed, but a node that replaces it takes them over.
  */
 import type { Position } from "../ring/position.ts";
 import type { Token } from "../ring/ring_state.ts";
@@ -58,8 +58,8 @@ function withoutFormer(tokens: readonly Token[], entries: readonly MemberEntry[]
 }
 
 /**
- * Returns the node that must hold tokens when concurrent changes have told every member to go. That
- * is the active node with the lowest id or, if no node is active, the lowest id of all.
+ * Returns the node that must hold tokens if no staying member has any, as when concurrent changes
+ * told all to go. That is the member or leaving node with the lowest id, or else the lowest of all.
  */
 function lastOne(entries: readonly MemberEntry[]): MemberEntry {
   const sorted = entries.toSorted((a, b) => compareText(a.member.id, b.member.id));

@@ -12,7 +12,7 @@
  * - The parts have the same list of owners, and so the same register writer before and after. Each
  *   point of the ring keeps one history.
  * - No owner changes. Each part only gets a new epoch, as it does when a fence is lifted. A
- *   transfer that was under way for a part is refused, and starts again.
+ *   transfer that was under way for a part is refused, and starts again if it is still needed.
  * - A node that hears of the new register late still asks the right owners. An old register that
  *   arrives late changes nothing, because its epoch is lower at every point.
  * - A successor of the register writer still begins above every epoch that it has not heard of,
@@ -57,9 +57,9 @@ function findGroups(ring: Ring): Group[] {
 
 /**
  * Returns the one register (list of owners) that joins all ranges of the group. Its version, or
- * epoch, is the highest that any of the ranges would get next, as `nextEpoch` gives it. If that
- * would make some ranges skip more than `STRIDE_MAX` epochs, returns instead a register for each of
- * those that skips `STRIDE_MAX` epochs.
+ * epoch, is the highest that any of the ranges would get next, as `nextEpoch` gives it. If that is
+ * more than `STRIDE_MAX` above the next epoch of some ranges, returns instead a register for each
+ * of those ranges, `STRIDE_MAX` above its next epoch.
  */
 export function joiningRegisters(
   ring: Ring,

@@ -2,7 +2,7 @@
  * Runs the transfers by which this node takes over ranges (SOSP 2007, section 4.9), and the copies
  * that recovery asks for. It also lists this node's keys when the node is the *source* of a peer's
  * transfer. `range_transfer.ts` describes the phases of a transfer. A transfer that fails, or is
- * cut short by a crash, starts again and skips the records that this node already holds.
+ * cut short by a crash, starts again and skips the records that are already equal on both nodes.
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -24,13 +24,16 @@ interface Listing {
   readonly request: number;
   readonly start: Position;
   readonly end: Position;
-  /** The keys still being stored when the peer asked, whose writes other nodes may already have. */
+  /** The keys whose writes this node may have sent or acknowledged, but was storing when asked. */
   readonly sent: readonly string[];
-  /** Tells the peer if this disk never had the range's full data, and which disks are missing. */
+  /**
+   * Tells the peer if this disk never had the range's full data, and names the missing disks
+   * because of which this node is itself copying the range.
+   */
   readonly lacks: Pick<PeerReply & { status: "keys" }, "incomplete" | "missing">;
 }
 
-/** The part of recovery that counts missing disks, and is told when a range has been copied. */
+/** The part of recovery that counts missing disks, and is told when its copies end or fail. */
 interface RecoveryPart {
   readonly copying: {
     missingIn(start: Position): MissingDisk[];
@@ -44,7 +47,7 @@ export class RangeReceiver {
   recovery: RecoveryPart | null = null;
   /** The ids of the transfers and recovery copies under way, by the start of their range. */
   private readonly underWay = new Map<Position, number>();
-  /** Maps the id of each scan of this node's own keys to the id of the transfer that began it. */
+  /** Maps the id of each scan that a transfer makes of this node's disk to the transfer's id. */
   private readonly scans = new Map<number, number>();
   private readonly listings = new Map<number, Listing>();
 
@@ -67,7 +70,7 @@ export class RangeReceiver {
     return this.underWay.size < most;
   }
 
-  /** Begins the transfers in which this node is the receiver, as far as there is room for them. */
+  /** Begins transfers of ranges to this node, if there is room and the nodes to copy are up. */
   onTick(): void {
     const { node } = this;
     // A plan that was made without knowing that this node has left may still give it ranges.
@@ -86,15 +89,15 @@ export class RangeReceiver {
     const isSenderAlive = sender !== null && node.membership.memberStatus(sender) !== "removed";
     const survivors = node.ring.primaries(range)
       .filter((id) => node.membership.memberStatus(id) !== "removed");
-    // The owner that hands the range over has every write that it or its predecessors
-    // acknowledged. If there is no such owner, or it was removed, the range is copied from all
-    // owners that were not removed, because any of them may hold the last copy of a write.
+    // Unless data was lost, the owner that hands the range over has every write that it or its
+    // predecessors acknowledged. If there is no such owner, or it was removed, the range is copied
+    // from all owners that were not removed, because any of them may hold the last copy of a write.
     const sources = isSenderAlive ? [sender] : survivors;
     if (sources.some((source) => !node.liveness.isUp(source))) return;
     this.enter(range, sender, sources);
   }
 
-  /** Begins to copy the range at `start` from `owner` for recovery, unless a copy is under way. */
+  /** Begins to copy the range at `start` from `owner` for recovery, unless it is being copied. */
   recover(start: Position, owner: NodeId): void {
     if (this.underWay.has(start)) return;
     this.enter(this.node.ring.rangeAt(start), null, [owner], owner);
@@ -208,7 +211,7 @@ export class RangeReceiver {
   /**
    * Handles a scanned page, either for a peer's listing or for one of this node's transfers.
    *
-   * A listing includes two kinds of keys with an unknown digest, which the peer must always fetch:
+   * Two kinds of keys are added to a listing with an unknown digest, so the peer must fetch them:
    *
    * - A damaged record may have counted towards a write's quorum, so the receiver must not go on
    *   without it. Fetching that record fails until it has been repaired.
@@ -247,7 +250,7 @@ export class RangeReceiver {
     if (found !== undefined) this.end(found.transfer);
   }
 
-  /** Refuses the peer's request for keys that waits for this scan, if any: some are unreadable. */
+  /** Refuses the peer's request for keys, if one waits for this failed or incomplete scan. */
   refuseListing(id: number): void {
     const listing = this.takeListing(id);
     if (listing === undefined) return;
@@ -349,7 +352,8 @@ export class RangeReceiver {
   }
 
   /**
-   * Fetches a page's keys, at most `transferKeysMax` at a time, and then continues the transfer.
+   * Fetches a page's keys, at most `transferKeysMax` at a time, and then continues the transfer, or
+   * ends it if a fetch has failed.
    */
   private pump(conversation: Conversation, transfer: RangeTransfer): void {
     const { node } = this;
@@ -409,7 +413,8 @@ export class RangeReceiver {
 
   /**
    * Ends a transfer, successful or not. If the range still has to move, a later tick starts a new
-   * transfer. `isMerged` is true if a recovery copy has merged everything that its source holds.
+   * transfer. `isMerged` is true if a recovery copy has merged everything that its source listed,
+   * and the range's ends and list of owners are still the same.
    */
   private end(transfer: RangeTransfer, isMerged = false): void {
     const { id, start, mergedFrom } = transfer;

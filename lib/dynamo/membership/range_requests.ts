@@ -1,4 +1,4 @@
-/** Finds the range that a peer's request names, and refuses requests that are outdated. */
+/** Finds the range that a peer's request names, and refuses requests about ranges. */
 import type { NodeContext } from "../node_context.ts";
 import type { Position } from "../ring/position.ts";
 import type { RangeRegister } from "../ring/ring_state.ts";

@@ -1,11 +1,12 @@
 /**
  * Acts for the sender of a range, which is the owner that gives the range up.
  *
- * The sender fences the range when the receiver asks it to. It refuses new requests, finishes the
- * changes that it has begun, and makes the fence durable before it answers. The receiver can then
- * copy every write that the sender has acknowledged, because the sender never serves the range as
- * an owner again in that epoch. Only a later epoch ends the fence, and only the register writer
- * begins one (`register_writer.ts`). See "Moving a range" in docs/design.md.
+ * The sender fences the range when the receiver asks it to, or unasked if there is no receiver. It
+ * takes no new writes or client reads as an owner, finishes the changes that it has begun, and
+ * makes the fence durable before it answers. The receiver can then copy every write that the sender
+ * has acknowledged, because the sender never serves the range as an owner again in that epoch. Only
+ * a later epoch ends a durable fence, and only the register writer begins one
+ * (`register_writer.ts`). See "Moving a range" in docs/design.md.
  */
 import type { NodeContext } from "../node_context.ts";
 import { isWithin } from "../ring/ownership.ts";
@@ -19,7 +20,7 @@ import { exactRange, type NamedRange, refuseMoved } from "./range_requests.ts";
 import type { RegisterWriter } from "./register_writer.ts";
 
 /**
- * A fence that is in effect but not durable yet. It is saved once no record of its range is being
+ * A fence that waits to be saved and reported. It is saved once no record of its range is being
  * changed, so that the receiver's last copy cannot miss a write that the sender is still storing.
  */
 interface Fencing {
@@ -45,8 +46,8 @@ export class RangeSender {
   private readonly asked = new Set<Position>();
   /**
    * The fences (promises to stop serving a range) that this node has saved and reported in this
-   * boot, by their start. Only the assertion in `requireUnfenced` depends on them. Each fence keeps
-   * its own ends, because its range may since have been joined with a neighbour.
+   * boot, by their start. Lifted fences may be missing. Only the assertion in `requireUnfenced`
+   * uses them. Each keeps its own ends, as its range may since have been joined with a neighbour.
    */
   private readonly promised = new Map<Position, NamedRange>();
 
@@ -116,9 +117,9 @@ export class RangeSender {
   }
 
   /**
-   * Asserts that this node may acknowledge a write of the key as an owner. Once this node has
-   * promised to stop serving the range, its successor may have made its last copy, and would take
-   * this node's place without the write.
+   * Asserts that acknowledging a write of the key as an owner breaks no promise, made in this boot,
+   * to stop serving the range. After such a promise, this node's successor may have made its last
+   * copy, and would take this node's place without the write.
    */
   requireUnfenced(key: string): void {
     const { ring } = this.node;
@@ -149,8 +150,8 @@ export class RangeSender {
   }
 
   /**
-   * Reports that this node's fence, its promise to stop serving a range, is durable. The node that
-   * takes the range over is told or, if there is none, the node that writes the list of owners.
+   * Reports that this node's fence, its promise to stop serving a range, is durable, to the node
+   * that asked for it. If none did, this node may now ask to be taken off the list of owners.
    */
   onFenced(mark: LocalMark): void {
     const { request } = this.fencing.find((each) => each.mark === mark) as Fencing;
@@ -172,8 +173,8 @@ export class RangeSender {
 
   /**
    * Asks for a new epoch of the list of owners wherever this node has fenced (stopped serving) a
-   * range that it is not about to give up. The new epoch lifts the fence. Such a fence is left when
-   * a plan changes, or when recovery has fenced all ranges.
+   * range that it is not about to give up. The new epoch lifts the fence. Such a fence may stem
+   * from a plan that has changed, or from the recovery of a replaced or rolled-back disk.
    */
   private liftIdleFences(): void {
     const { node } = this;
