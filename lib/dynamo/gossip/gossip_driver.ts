@@ -36,7 +36,10 @@ import {
 
 export class GossipRound {
   readonly kind = "gossip";
-  /** `told` has the heartbeats and write counts that were sent. The reply is relative to them. */
+  /**
+   * `told` has the heartbeats and write counts that were sent. The reply is relative to them. If
+   * the round begins with a full digest instead, `told` is empty.
+   */
   constructor(readonly id: number, readonly peer: NodeId, readonly told: Known) {}
 }
 
@@ -363,10 +366,10 @@ export class GossipDriver {
   }
 
   /**
-   * Sends a peer what this node remembers of the peer's boot, if gossip reports a different boot.
-   * Two boots can have the same incarnation, the counter that should order them, if the second did
-   * not hear of the first. Only the peer knows which boot is running, so the peer must raise its
-   * incarnation above the remembered one.
+   * Sends a peer what this node remembers of the peer's boot, if gossip reports a different boot
+   * that this node has not accepted as later. Two boots can have the same incarnation, the counter
+   * that should order them, if the second did not hear of the first. Only the peer knows which boot
+   * is running, so the peer must raise its incarnation above the remembered one.
    */
   private tellOtherLife({ id, bootNumber, intervalMs }: NodeState): void {
     const { lives, out, config } = this.node;

@@ -32,10 +32,10 @@ export class Listings {
   readonly scans: SliceScans;
   /**
    * The nodes whose answers have recently arrived in time for a slice of a key listing. A scan
-   * costs far more than a get, so a slice asks only max(R, PR) owners if that many are in this set
-   * and no stand-in is needed. A node leaves the set when it fails, is late or is full. The set is
-   * cleared when the ring changes, and at a page's start if `timeoutMs` has passed since
-   * `quickSince`. The next slice then asks N nodes, and finds the quick ones again.
+   * costs far more than a get, so a slice at first asks only max(R, PR) owners if that many are up
+   * and in this set, and no stand-in is needed. A node leaves the set when it fails, is late or is
+   * full. The set is cleared when the ring changes, and at a page's start if `timeoutMs` has passed
+   * since `quickSince`. The next slice then asks N nodes, and finds the quick ones again.
    */
   private readonly quick = new Set<NodeId>();
   private quickSince: Micros = 0;
@@ -81,7 +81,10 @@ export class Listings {
     this.onProgress(slice);
   }
 
-  /** Asks the first N healthy nodes to list their keys in the slice. No node is asked twice. */
+  /**
+   * Asks the first N healthy nodes to list their keys in the slice. An owner that is believed down
+   * is asked too, unless it gets a stand-in. No node is asked twice.
+   */
   private askAll(slice: Slice): void {
     const places = slice.coordinator.placement.first(this.node.liveness.health);
     for (const { node } of places) this.ask(slice, node);
@@ -100,8 +103,8 @@ export class Listings {
   }
 
   /**
-   * Makes up for a node that has failed, is late or has a full disk. Asks the rest of the first N
-   * healthy nodes to list their keys in the slice, and under a sloppy quorum also a stand-in.
+   * Makes up for a node that has failed, is late or has a full disk. Asks the rest of the slice's
+   * N nodes to list their keys, and under a sloppy quorum also a stand-in, if one is left.
    */
   private replace(slice: Slice, node: NodeId): void {
     this.quick.delete(node);
@@ -157,12 +160,13 @@ export class Listings {
     const { conversations, ownership } = this.node;
     const { id, verdict, isHopeless, register, request } = slice.coordinator;
     // This slice of the listing begins again if the era, the counter for reaping tombstones, has
-    // risen by two meanwhile. An early answer may hold a deleted value whose tombstone was reaped
-    // before a later answer, so the merge would list a deleted key.
+    // risen by two or more meanwhile. An early answer may hold a deleted value whose tombstone was
+    // reaped before a later answer, so the merge would list a deleted key.
     if (conversations.hasOutdated(id)) this.readNextSlice(slice);
     else if (verdict !== null) this.onEnough(slice, verdict === "in-doubt");
     // If the answers are not enough and the range's owners, their version or its bounds have
-    // changed, the slice begins again. Otherwise an owner and its successor could both be counted.
+    // changed, the slice begins again with the present owners. The answers so far are dropped, so
+    // that an owner and its successor are not both counted.
     else if (register !== ownership.registerNameAt(request.start)) this.readNextSlice(slice);
     else if (isHopeless) this.finish(slice);
   }

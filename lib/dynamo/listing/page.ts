@@ -13,7 +13,7 @@ import type { KeyPlace } from "../types/records.ts";
 const WORK_MAX = 10_000;
 /**
  * A slice counts as at least this many examined records, which is about what its calls cost.
- * Without the minimum, one page could read all 65,536 ranges of an empty ring.
+ * Without the minimum, one page could read all ranges of an empty ring, which may have 65,536.
  */
 const SLICE_WORK_MIN = 32;
 

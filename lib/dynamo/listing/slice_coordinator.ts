@@ -1,7 +1,7 @@
 /**
  * Counts and merges the replicas' answers for one slice of a listing, which is a span within one
- * range. A slice implies that every key it leaves out is absent. So a slice needs the same answers
- * that a get needs to call a key absent (`requests/get_coordinator.ts`).
+ * range. A slice implies that every key it leaves out is absent. So a slice usually needs the same
+ * answers that a get needs to call a key absent (`requests/get_coordinator.ts`).
  *
  * `SliceCoordinator` only decides, and `Listings` sends the requests.
  */
@@ -21,8 +21,8 @@ export class SliceCoordinator {
   readonly kind = "slice";
   readonly asked: NodeId[] = [];
   /**
-   * The nodes that have been silent for too long. This slice of the listing can succeed without a
-   * late node, but that node's answer still counts if it arrives.
+   * The asked nodes that were still silent at a check, made every `patienceMs`. This slice of the
+   * listing can succeed without a late node, but that node's answer still counts if it arrives.
    */
   readonly late = new Set<NodeId>();
   readonly replies = new Map<NodeId, SliceReply>();
@@ -93,8 +93,8 @@ export class SliceCoordinator {
   }
 
   /**
-   * Merges the answers. Returns the end of the span that all answers cover, and the keys before
-   * that end that have a value after the merge, in ring order.
+   * Merges the answers, except those of nodes reported as removed. Returns the end of the span that
+   * all merged answers cover, and the keys before that end that have a value, in ring order.
    */
   merge(rules: Versioning): { readonly end: Span["end"]; readonly found: KeyPlace[] } {
     const versions = new Map<string, Siblings>();

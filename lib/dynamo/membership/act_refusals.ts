@@ -1,8 +1,8 @@
 /**
  * Decides what a caller does when a member refuses to plan or commit a membership change. A
  * scenario follows these rules both in the simulator and on real processes. A caller that gets no
- * answer repeats its request. So a lost answer does no harm: the next answer says that the change
- * was already made.
+ * answer repeats its request. If the change was made and only the answer was lost, a member that
+ * knows of the change refuses the repeated request, and the caller gives up.
  */
 import type { MemberStatus } from "../types/ids.ts";
 import type { MembershipAct } from "../types/membership_plan.ts";
@@ -16,7 +16,7 @@ interface ActRefusal {
 type AfterRefusal =
   /** The reason for the refusal may be temporary, so the caller repeats its request. */
   | "ask-again"
-  /** The membership change was already made, or is impossible. */
+  /** The membership change was already made, or is impossible as far as the member knows. */
   | "give-up"
   /** The node can join only with an empty data directory. */
   | "join-empty";
@@ -31,8 +31,8 @@ export function isPlanOutdated({ code }: Pick<ActRefusal, "code">): boolean {
 
 /**
  * True if the node that a membership change concerns counts as a member for that change. For a
- * join, this means that the node has already joined and was not removed. For any other change, it
- * means that the change has yet to be made. `memberStatus` is null for an unknown node.
+ * join, this means that the node has joined and was not removed, even if it has left. For any other
+ * change, it means that the change has yet to be made. `memberStatus` is null for an unknown node.
  */
 export function isMemberFor({ kind }: MembershipAct, memberStatus: MemberStatus | null): boolean {
   if (kind === "join") return memberStatus !== null && memberStatus !== "removed";

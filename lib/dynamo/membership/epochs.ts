@@ -11,12 +11,12 @@
  *   and n2 are both removed, n3 begins epoch 201.
  * - A node whose disk was replaced or rolled back, or that joins again, may have forgotten epochs
  *   that it began. Its membership entry gets `epochsFrom`, a lower bound for its new epochs that
- *   lies above the forgotten ones. The node advances a range only once the other owners have stored
- *   that entry. If the node loses its disk again, it learns the bound from them, and sets a higher
- *   one.
+ *   lies above the forgotten ones. The node advances a range only once the other owners, except
+ *   former members, have stored that entry. If the node loses its disk again, it learns the bound
+ *   from them, and sets a higher one.
  * - A range that is to be joined with its neighbour may be any number of epochs behind that
  *   neighbour. A single jump could pass the gap that a successor leaves. So the range catches up in
- *   *strides* that are shorter than the gap, and the other owners must store each stride's register
+ *   *strides* that stay within that gap, and the other owners must store each stride's register
  *   before the next stride begins.
  */
 import { withSlots } from "../ring/ownership.ts";
@@ -26,15 +26,15 @@ import type { NodeId } from "../types/ids.ts";
 import type { Membership } from "./membership.ts";
 
 /**
- * How many epochs (versions of a range's list of owners) are skipped when the node that writes the
- * list was removed. The protocol assumes, but does not check, that a writer advances a range only a
- * few times without its successor hearing of it. A writer that is cut off cannot get far, because a
- * live sender must first fence the range in the present epoch.
+ * How far a range's epoch (the version of its list of owners) jumps for each removed node that may
+ * have written the list. The protocol assumes, but does not check, that a writer advances a range
+ * only a few times without its successor hearing of it. A writer that is cut off is unlikely to get
+ * far: before each move, a live sender must fence (stop serving) the range in the present epoch.
  */
 const UNHEARD_MAX = 100;
 
 /**
- * The most that a range's epoch (the version of its list of owners) may rise in one stride, to
+ * The most that one stride adds to a range's next epoch (the version of its list of owners), to
  * catch up with a neighbouring range. This is less than the gap left after the list's writer is
  * removed.
  */
@@ -42,8 +42,8 @@ export const STRIDE_MAX = UNHEARD_MAX / 2;
 
 /**
  * Returns the epoch (version) that `self` gives the range's next list of owners. That is usually
- * the present epoch plus one. If removed owners precede `self` in the list of owners, the function
- * instead adds `UNHEARD_MAX` for each of them, to the highest of the present epoch and their
+ * the present epoch plus one. If the present list begins with removed owners, the function instead
+ * adds `UNHEARD_MAX` for each of those, to the highest of the present epoch and their
  * `epochsFrom`. The result is never below the `epochsFrom` of `self`.
  */
 export function nextEpoch(

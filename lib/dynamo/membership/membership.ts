@@ -49,8 +49,8 @@ export class Membership {
   /** A digest of the members' entries and the planned tokens. Moving a range does not change it. */
   planVersion = "";
   /**
-   * False while `amendment` must repair the tokens: concurrent membership changes have left a token
-   * with a leaving or former member, or have left a member without tokens.
+   * False while `amendment` must repair the tokens, for example after concurrent membership
+   * changes: a token is with a leaving or former member, or a member lacks tokens (`emptyHanded`).
    */
   isSound = true;
   /** The ids of all other nodes that are members or are leaving, with the initial members first. */
@@ -91,7 +91,10 @@ export class Membership {
     return this.digest === "";
   }
 
-  /** True if members or tokens have changed, so that a range may have been planned to move. */
+  /**
+   * True if members or tokens have changed, so that a range may have been planned to move. An
+   * initial member's replaced or rolled-back disk does not count as a change.
+   */
   get hadOtherPlans(): boolean {
     const { members, tokens } = this.known;
     // An initial member keeps the flag `asInitial` after a leave or a removal, so check its status.
@@ -166,7 +169,7 @@ export class Membership {
     return this.ring.state.tokens;
   }
 
-  /** Returns the tokens that concurrent changes have left with a leaving or former member. */
+  /** Returns the tokens that are with a leaving or former member, as after concurrent changes. */
   orphans(): Token[] {
     return this.plannedTokens().filter(({ owner }) => this.memberStatus(owner) !== "member");
   }
@@ -216,7 +219,10 @@ export class Membership {
     return this.unsettled.has(range);
   }
 
-  /** True if this node has finished copying the whole interval, in order to take it over. */
+  /**
+   * True if the whole interval is marked as copied by this node, in order to take it over. The mark
+   * is temporary: see `Segment.filled`.
+   */
   isFilled(interval: Interval): boolean {
     return this.changed?.ownership.segmentsIn(interval)
       .every((segment) => segment.filled === true) ?? false;
@@ -392,7 +398,8 @@ function textOf({ epochsFrom: _, ...entry }: MemberEntry): string {
  * then the higher version, then the status that comes later in `MEMBER_STATUSES`. The entries' text
  * breaks a tie.
  *
- * `removedData` is compared first so that a removal wins over changes made without knowing of it:
+ * `removedData` is compared first so that a removal that adds a data directory to it wins over
+ * changes made without knowing of the removal:
  *
  * 1. n1 removes n3. n3's entry gets version 2, and n3's directory is added to `removedData`.
  * 2. n3 has not heard of the removal, and changes its own entry twice, up to version 3.
@@ -402,7 +409,7 @@ export function isNewer(entry: MemberEntry, known: MemberEntry): boolean {
   return (compareEntries(entry, known) || compareText(textOf(known), textOf(entry))) > 0;
 }
 
-/** Orders two membership entries of a node like {@link isNewer}. Tied entries share a status. */
+/** Orders two membership entries of a node like {@link isNewer}, but their text breaks no tie. */
 export function compareEntries(entry: MemberEntry, known: MemberEntry): number {
   return (entry.removedData?.length ?? 0) - (known.removedData?.length ?? 0) ||
     entry.version - known.version ||
