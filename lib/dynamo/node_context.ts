@@ -109,7 +109,10 @@ export class NodeContext {
     return this.membership.isActive(this.self);
   }
 
-  /** True if the disk holds nothing from a cluster's past that could conflict with a restore. */
+  /**
+   * True if a restore from snapshots treats the disk as empty, as it knows nothing of the cluster's
+   * past. A new disk that has yet to learn the cluster's era can count even if it has records.
+   */
   get hasEmptyDisk(): boolean {
     const { boot, lives, membership, peers, recovery: { trust: { age } } } = this;
     const isUnused = age === "blank" || (age === "first" && this.writes === boot.writes);

@@ -175,7 +175,10 @@ export class Outbox {
     return id;
   }
 
-  /** Starts a scan that bypasses all caches, so that it finds damage on the disk itself. */
+  /**
+   * Starts a scan that bypasses the caches, so that it finds damage on the disk itself. The host
+   * may still use cached data that it has recently read from the disk and found sound.
+   */
   scanDisk(
     user: DiskUser,
     range: { readonly from?: Position; readonly to?: Position },

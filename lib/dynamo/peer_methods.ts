@@ -13,7 +13,8 @@ import type { PeerMethod, PeerRequest, RequestOf } from "./types/peer_messages.t
 /**
  * The names of a call's request and reply in the WARS model (PBS, VLDB 2012, section 4.1). W is a
  * write's request to a replica, and A is the acknowledgement. R is a read's request, and S is the
- * response. The simulator picks a message's latency by this name.
+ * response. Background work, such as a repair, uses the same names to read or write a record. Calls
+ * such as gossip are named `other`. The simulator picks a message's latency by this name.
  */
 type CallLegs = typeof WRITE | typeof READ | typeof OTHER;
 
@@ -26,15 +27,16 @@ interface PeerMethodEntry<M extends PeerMethod> {
   /**
    * By default, a call is refused if its caller or its callee was removed, because a removed node
    * may hold values whose tombstones have been reaped. A callee that waits for a restore, or whose
-   * disk may be outdated, refuses too. A method can be exempt from this check:
+   * disk seems outdated, refuses too. A method can be exempt from this check:
    *
-   * - `answered`: the call reaches its handler, so that a node can learn of its own removal.
+   * - `answered`: the check is skipped, for example so that a node can learn of its own removal.
    * - `refused-there`: the method's handler makes the check itself.
    */
   readonly removed?: "answered" | "refused-there";
   /**
    * True if the call could spread deleted values from an outdated disk. A restarted node refuses
-   * such a call while it withholds its records from the caller: see `Recovery.withholdsFrom`.
+   * such a call, and also a forwarded get, while it withholds its records from the caller: see
+   * `Recovery.withholdsFrom`.
    */
   readonly showsDisk?: true;
   answer(parts: Parts, id: number, request: RequestOf<M>, from: NodeId): void;
@@ -132,7 +134,10 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
   },
 };
 
-/** Passes a peer's call to the handler of its method, unless the call must be refused. */
+/**
+ * Passes a peer's call to the handler of its method, unless the call must be refused, or is
+ * answered by `Timelines` because a restore from snapshots separates the two nodes.
+ */
 export function answerPeer(parts: Parts, id: number, from: NodeId, request: PeerRequest): void {
   const { node, recoveryDriver } = parts;
   if (!recoveryDriver.timelines.admit(id, from, request)) return;

@@ -134,20 +134,20 @@ export class Replica {
     out.close();
   }
 
-  /** True if clients may send requests. False while they wait for peers to check the disk. */
+  /** False while clients wait for peers to check the disk. A ready node may still refuse them. */
   get isReady(): boolean {
     return this.node.recovery.isReady;
   }
 
   /**
    * Why the node serves nothing, if it waits for a restore or its disk seems outdated; else null.
-   * If peers confirm that the disk is outdated, the node emits the observation `disk-outdated`.
+   * The node emits the observation `disk-outdated` if it decides that the disk must not be used.
    */
   get diskSuspicion(): string | null {
     return this.node.recovery.suspicion;
   }
 
-  /** True if a member has yet to answer the roll call, in which this node checks its disk. */
+  /** True while the roll call is under way, in which this node asks all peers about its disk. */
   get awaitsPeers(): boolean {
     return this.node.recovery.rollCall.isUnderWay;
   }
@@ -157,7 +157,7 @@ export class Replica {
     return this.node.recovery.restoring;
   }
 
-  /** The last restore from snapshots that this node was asked to join but not started with. */
+  /** The name of the last restore from snapshots that this node refused to join; null if none. */
   get missedRestore(): string | null {
     return this.parts.recoveryDriver.restore.missed;
   }
@@ -167,7 +167,7 @@ export class Replica {
     return this.node.recovery.withholdsFrom(peer);
   }
 
-  /** Why the disk must not be exported, as when it may hold deleted values; null if it may be. */
+  /** Why the replica forbids an export of its disk, as when it may hold deleted values; or null. */
   get whyDiskWithheld(): string | null {
     const { removal, recovery, self } = this.node;
     return removal.whyRefused(null)?.message ??
@@ -176,9 +176,12 @@ export class Replica {
         : null);
   }
 
-  /** The starts of this node's ranges whose data it knows to be lost (`recovery/holdings.ts`). */
+  /**
+   * The starts of this node's ranges that seem lost: the disk is trusted for reads of them, but has
+   * never had all their data (`recovery/holdings.ts`).
+   */
   get lostRanges(): Position[] {
-    // A node that awaits a restore from snapshots has not tried to copy its ranges: none is lost.
+    // A node that awaits a restore from snapshots has yet to copy its ranges: none counts as lost.
     return this.restoring === null ? this.parts.recoveryDriver.copying.lost : [];
   }
 
@@ -187,7 +190,10 @@ export class Replica {
     return this.parts.acts.movesKeys;
   }
 
-  /** The ranges that this node owns, has not fenced (stopped serving), and holds completely. */
+  /**
+   * The ranges that this node owns and has not fenced (stopped serving), if its disk is trusted for
+   * reads of them and once had all their data. The disk may still have missed later writes.
+   */
   get completeRanges(): Interval[] {
     const { ring, membership, ownership, recovery, self } = this.node;
     if (!recovery.knowsItsRanges) return [];
@@ -243,7 +249,7 @@ export class Replica {
     return this.parts.gossipDriver.heartbeatOf(node);
   }
 
-  /** True if this node has no work left for membership changes, orphaned copies or recovery. */
+  /** True if this node neither works on nor waits for membership changes, cleanup or recovery. */
   get isAtRest(): boolean {
     return this.parts.acts.isAtRest && this.parts.recoveryDriver.isAtRest;
   }
@@ -252,7 +258,7 @@ export class Replica {
     return this.parts.reaping.hasRounds;
   }
 
-  /** The names of open requests, peer exchanges and periodic scans, each unique in one boot. */
+  /** Names, unique in a boot, of open requests, peer exchanges, tree checks and reaping scans. */
   get workUnderWay(): string[] {
     const { conversations, trees } = this.node;
     const scans = [trees.checkScan, this.parts.reaping.scan].filter((id) => id !== null);
@@ -341,8 +347,9 @@ export class Replica {
   }
 
   /**
-   * True if the node accepts an operator's request in its present state. A restore waits for all
-   * members, so during a restore the operator must be able to remove one that will never start.
+   * False if a restore from snapshots, or a disk that seems outdated, rules out an operator's
+   * request. A restore waits for all members, so meanwhile the operator must be able to remove one
+   * that will never start.
    */
   private takesOrder(order: AdminRequest): boolean {
     if (this.restoring === null) return this.diskSuspicion === null;

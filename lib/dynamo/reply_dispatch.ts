@@ -1,7 +1,6 @@
 /**
  * Routes each reply, failed call and timeout to the handler of its conversation. This file also
- * passes what these events reveal to the failure detector and the membership, in the same way for
- * all kinds of conversations.
+ * passes what these events reveal to the failure detector and the membership.
  */
 import { handlerOf, type Silence } from "./conversation_handlers.ts";
 import type { Parts } from "./parts.ts";
@@ -35,13 +34,14 @@ export class ReplyDispatch {
     }
     node.conversations.keep(conversation, replyBytes(reply));
     // A member that runs on a removed data directory refuses requests with `removed`. Counting that
-    // as a refused call marks the member as down, so that stand-ins take its place.
+    // as a refused call marks the member as down, so that stand-ins take its place. (Healthy peers
+    // send the same error if this node is the one that was removed.)
     if (reply.status === "error" && reply.error.code === "removed") {
       node.liveness.onFailure(call.to, true);
     } else node.liveness.onAnswer(call);
     this.parts.recoveryDriver.onContact(call.to);
     if (reply.status === "error") this.learnFrom(reply.error);
-    // The coordinator choice `fastest` prefers the owner whose last read was the quickest.
+    // The coordinator choice `fastest` needs to know how long each owner's last read took.
     if (conversation.coordinator.kind === "get") node.conversations.noteRead(call, node.out.now);
     handler.onReply(this.parts, conversation, reply, call.to);
   }

@@ -15,7 +15,7 @@ export class StorageCompletions {
     this.siblingWatch = new SiblingWatch(node.config.siblingsWarn);
   }
 
-  /** Returns up to 100 keys that have at least `siblingsWarn` siblings. */
+  /** Returns up to 100 keys that had at least `siblingsWarn` siblings after their last change. */
   crowdedKeys(): string[] {
     return this.siblingWatch.keys();
   }
@@ -162,7 +162,7 @@ export class StorageCompletions {
         this.node.out.refuse(change.request, error);
         break;
       case "drop":
-        // The tombstone may still be on the disk. If so, a later round of reaping finds it again.
+        // The tombstone may still be on the disk. That is safe, and later reaping may remove it.
         this.parts.reaping.answers.onDropped(change.drop);
         break;
       case "let-go":
@@ -175,7 +175,7 @@ export class StorageCompletions {
         break;
       case "rewrite":
         // The Merkle tree may have left the damaged record out. This call makes the tree scan the
-        // record's leaf again, and that scan retries the rewrite.
+        // record's leaf again, and that scan retries the rewrite if the record is still cached.
         this.node.tombstones.onUnknownChange(key);
         break;
       case "recover":

@@ -21,9 +21,9 @@ export class Actors {
   /**
    * True if the actor may issue further dots: it belongs to this boot and is not retired.
    *
-   * A write's counter follows the highest in the stored record, so a disk that lacks an actor's
-   * last dot would issue that dot again. The disk may lack the last dots of any earlier boot: it
-   * may be a backup, or the node may have crashed between sending a write and storing it.
+   * A write's counter depends on the stored record, so a disk that lacks an actor's last dot could
+   * issue that dot again. The disk may lack the last dots of any earlier boot: it may be a backup,
+   * or the node may have crashed between sending a write and storing it.
    */
   mayReuse(actor: Actor): boolean {
     const { prefix } = this;
@@ -32,8 +32,8 @@ export class Actors {
   }
 
   /**
-   * Retires all actors created so far. Called when the disk fails to store a write that was already
-   * sent or acknowledged: other nodes may then hold a dot that this disk lacks.
+   * Retires all actors created so far. Called when the disk fails to store a write that may already
+   * have been sent or acknowledged: other nodes may then hold a dot that this disk lacks.
    */
   onSentLost(): void {
     this.retired = this.drawn;

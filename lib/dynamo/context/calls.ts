@@ -18,7 +18,7 @@ interface Context {
 }
 
 export class Calls {
-  /** When more deadlines than this are queued, those of ended conversations are removed. */
+  /** When more deadlines than this are queued, `watch` removes those of ended conversations. */
   private sweepAbove: number;
 
   constructor(private readonly node: Context) {

@@ -6,8 +6,8 @@
  * hint for each late answer would multiply the work, and keep the cluster overloaded under a load
  * that it can normally serve.
  *
- * A node assumes an overload when several peers answer late although their messages still arrive. A
- * network partition does not count, because no messages arrive from peers that are cut off.
+ * A node assumes an overload when several peers answer late although their messages still arrive.
+ * Peers that are cut off in both directions do not count, because no messages arrive from them.
  */
 import type { Conversations } from "../conversations.ts";
 import type { Counters } from "../counters.ts";
@@ -79,9 +79,9 @@ export class Hedges {
   }
 
   /**
-   * True while hints must be delivered slowly, one record at a time to one target at a time,
-   * because sending them all at once would renew the overload. Pacing lasts while `isOverloaded`
-   * holds, and for `CAUTION_TIMEOUTS` timeouts after `yieldsTo` last found a peer busy.
+   * True while hints, and copies that this node no longer needs, are sent to their owners in small
+   * batches, because sending them all at once would renew the overload. Pacing lasts while
+   * `isOverloaded` holds, and for `CAUTION_TIMEOUTS` timeouts after `yieldsTo` last returned true.
    */
   get isPacing(): boolean {
     return this.isOverloaded || this.timeoutsSince(this.yieldedAt) < CAUTION_TIMEOUTS;
@@ -122,9 +122,9 @@ export class Hedges {
   }
 
   /**
-   * Looks for a stand-in for each late replica of a request. `replace` must ask a node that
-   * `mayAsk` allows, and return false if there is none. If an overload rules out the stand-ins, the
-   * late replica is considered again at the request's next check for silent replicas.
+   * Looks for a stand-in for each late replica of a request. `replace` must skip the peers that
+   * `mayAsk` rejects, and return false if it asks no node. If an overload rules out the stand-ins,
+   * the late replica is considered again at the request's next check for silent replicas.
    */
   replaceLate(
     { responses, startedAt, options, repliedAt }: GetCoordinator | PutCoordinator,
