@@ -24,7 +24,7 @@ import type { KeyPlace, StoredRecord } from "../types/records.ts";
 import type { Siblings } from "../versions/versions.ts";
 import { HintRuns, type Run } from "./hint_runs.ts";
 
-/** While a target is down, its hints are checked for expiry this many times per `hintTtlMs`. */
+/** Hints for a node that is down are checked for expiry about this many times per `hintTtlMs`. */
 const EXPIRY_LOOKS = 4;
 
 /** The delivery of one hinted record to the hint's target, or to another owner of the key. */

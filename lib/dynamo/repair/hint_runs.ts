@@ -18,7 +18,7 @@ export interface Run {
   scan: number;
   /**
    * The value of `HintBook.added` when the run's latest scan began. A scan from the start of the
-   * index that finds no hints resets the target's count of hints. The reset is skipped if a hint
+   * index that finds no hints may reset the target's count of hints. The reset is skipped if a hint
    * was added during the scan, because the scan may have missed that hint.
    */
   addedBefore: number;
@@ -43,9 +43,9 @@ interface Courier {
 export class HintRuns {
   private readonly runs = new Map<NodeId, Run>();
   /**
-   * For each hint target (an owner that missed writes), the hint whose delivery failed last. The
-   * next pass over the target's hints begins after that hint. Otherwise one key that the target
-   * keeps refusing would block all keys behind it.
+   * For each hint target (an owner that missed writes), the hint whose delivery failed last in the
+   * latest pass, if any. The next pass begins after that hint, unless the ring has changed.
+   * Otherwise one key that the target keeps refusing would block all keys behind it.
    */
   private readonly refused = new Map<NodeId, KeyPlace>();
 

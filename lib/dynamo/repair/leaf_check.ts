@@ -49,7 +49,7 @@ export class LeafCheck {
    */
   settle(tree: MerkleTree): number {
     let wrong = 0;
-    // Most leaves are empty both in the tree and on the disk, and need no comparison.
+    // Leaves that are empty both in the tree and on the disk need no comparison.
     const filled = new Set([...tree.filledLeaves(this.first, this.last), ...this.found.keys()]);
     for (const leaf of filled) {
       if (this.changed.has(leaf)) continue;

@@ -40,8 +40,9 @@ export class LostKeys {
   constructor(private readonly node: NodeContext, private readonly damaged: DamagedRecords) {}
 
   /**
-   * Returns the keys of the damaged records at the given positions. If some positions have not been
-   * looked up yet, queues their lookups and returns null. A node without peers gets an empty list.
+   * Returns the keys, if any, that peers have named for the damaged records at the given positions.
+   * If a position has no result yet, queues its lookup and returns null. A node without peers gets
+   * an empty list.
    */
   keysAt(positions: readonly Position[]): string[] | null {
     if (positions.length === 0 || this.node.peers.length === 0) return [];
@@ -81,8 +82,8 @@ export class LostKeys {
   }
 
   /**
-   * Ends a lookup, and passes the keys found to `DamagedRecords`, which replaces their records.
-   * `keys` is null if the lookup has failed.
+   * Ends a lookup, and passes the keys found to `DamagedRecords`, which repairs those that this
+   * node owns. `keys` is null if the lookup has failed.
    */
   end({ id, position }: KeyLookup, keys: readonly string[] | null): void {
     this.node.conversations.end(id);

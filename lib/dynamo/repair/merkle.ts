@@ -36,12 +36,12 @@ const RING_LEAVES_MAX = 1_048_576;
 /** The hashes above a changed leaf are verified once in this many changes of a tree. */
 const CHANGES_PER_CHECK = 8;
 
-/** A 64-bit hash as it is sent between nodes: 16 hex digits. */
+/** A 64-bit hash as it is sent between nodes: 16 hex digits, or "" for a child's zero hash. */
 export type TreeHash = string;
-/** A tree node's index within its level, and the tree node's hash. */
+/** A Merkle tree node's index and hash. For a root, the index names a range or a group of them. */
 export type TreeNode = readonly [index: number, hash: TreeHash];
 
-/** Returns a 64-bit digest of a key and its versions. Without versions, the digest is zero. */
+/** Returns a 64-bit digest of a key and its versions, without their values; zero if no versions. */
 export function recordDigest(key: string, siblings: Siblings): Digest64 {
   if (siblings.length === 0) return { high: 0, low: 0 };
   const parts = [key];
@@ -51,7 +51,7 @@ export function recordDigest(key: string, siblings: Siblings): Digest64 {
     for (const extra of dots ?? []) parts.push(";", extra[0], ":", String(extra[1]));
   }
   // A key may contain the separators, and so look like a shorter key followed by versions. The
-  // key's length is therefore hashed too. Actors and numbers contain no separators.
+  // key's length is therefore hashed too. The actor names that nodes create have no separators.
   return digestOfParts(parts, key.length);
 }
 

@@ -105,9 +105,9 @@ export class ReapAnswers {
   }
 
   /**
-   * Answers `reap.mark`. Learns the asker's era (the counter for reaping tombstones), and marks the
-   * unchanged tombstones of the given rounds as ready to drop. A successful answer confirms the
-   * era, and the asker may raise the era once all members have confirmed it.
+   * Answers or refuses `reap.mark`. Tries to adopt the asker's era (the counter for reaping
+   * tombstones), and marks the given rounds' tombstones as ready to drop if they are surely
+   * unchanged. A successful answer confirms the era, which may rise once all members confirm it.
    */
   onMark(
     asker: Asker,
@@ -156,7 +156,7 @@ export class ReapAnswers {
     return [[round, refused]];
   }
 
-  /** Drops each key's tombstone, or shortens its clock, if the record has the given digest. */
+  /** Drops each key's tombstone, or clears its values' clocks, unless the record has changed. */
   onDrop(asker: Asker, keys: readonly KeyDigest[]): void {
     const { node } = this;
     const id = node.out.nextId();
@@ -171,7 +171,7 @@ export class ReapAnswers {
 
   /**
    * Counts one key of a `reap.drop` as done, and answers the request after the last key. `reaped`
-   * is the key if its record is known to be gone from this node's disk, and null otherwise.
+   * is the key if this node's disk is known to hold no version of it, and null otherwise.
    */
   onDropped(id: number, reaped: string | null = null): void {
     const drop = this.drops.get(id) as Drop;
