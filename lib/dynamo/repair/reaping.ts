@@ -235,10 +235,11 @@ export class Reaping {
   }
 
   /**
-   * Raises the era, the counter for reaping, if every member has confirmed its present value, and
-   * sends `reap.mark` to all members. The request also spreads the era and collects its
-   * confirmations, so it is sent even if no round has waited long enough. An era lasts at least one
-   * timeout, so the previous `reap.mark` has been answered or has reached its timeout.
+   * Raises the era, the counter for reaping, if every member has confirmed its present value since
+   * the members or their tokens last changed. Then sends `reap.mark` to all members. The request
+   * also spreads the era and collects its confirmations, so it is sent even if no round has waited
+   * long enough. This method runs at most once in a timeout, so the previous `reap.mark` has been
+   * answered or has reached its timeout.
    *
    * Does nothing if no round waits, a peer seems down, or a missing disk may still return.
    */
@@ -314,7 +315,8 @@ export class Reaping {
   /**
    * Ends a step of reaping after a call has failed or timed out, or the members or their tokens
    * have changed. After a failed ask or drop, a later pass over the disk finds the tombstones that
-   * this node still has. After a failed mark, the rounds keep waiting.
+   * this node still has. After a failed mark, the rounds keep waiting, unless `onRing` has
+   * abandoned them.
    */
   onFailed(call: ReapCall): void {
     this.node.conversations.end(call.id);

@@ -87,12 +87,15 @@ export class TombstoneWatch {
     if (this.isUnchanged(round, key)) this.keys.delete(key);
   }
 
-  /** Returns the keys of a round of tombstone reaping; undefined if the round was forgotten. */
+  /** Returns the keys that a round of reaping began to watch; undefined for a forgotten round. */
   keysOf(round: string): readonly string[] | undefined {
     return this.rounds.get(round)?.keys;
   }
 
-  /** True if the key is still in this round of reaping, so only the reaping can have changed it. */
+  /**
+   * True if the key is still in this round of reaping, so only the reaping can have changed it. A
+   * disk write that is still in progress does not count as a change yet.
+   */
   isUnchanged(round: string, key: string): boolean {
     return this.keys.get(key)?.round === round;
   }

@@ -67,7 +67,7 @@ export class TreeKeeper {
 
   /**
    * Follows a change of the ring. New range boundaries need new trees, but rings change in bursts,
-   * so the rebuild waits for the next `resume`. No tree can be compared until the rebuild has
+   * so the rebuild waits for the next `resume`. No comparison of trees begins until the rebuild has
    * ended.
    */
   onRing(before: Ring, after: Ring): void {
@@ -117,19 +117,20 @@ export class TreeKeeper {
   }
 
   /**
-   * Returns the range's tree. Returns undefined if this node does not own the range, if `grid`
-   * names other range boundaries than the trees have, or if a rebuild is pending.
+   * Returns the range's tree, which may still be being built. Returns undefined if this node does
+   * not own the range, if `grid` names other range boundaries than the trees have, or if a rebuild
+   * waits to begin.
    */
   tree(grid: string, range: number): MerkleTree | undefined {
     return this.isFor(grid) ? this.trees.get(range) : undefined;
   }
 
-  /** True if the trees have the given range boundaries (`Ring.grid`), and no rebuild is pending. */
+  /** True if the trees have these range boundaries (`Ring.grid`), and no rebuild waits to begin. */
   isFor(grid: string): boolean {
     return this.nextRing === null && this.ring.grid === grid;
   }
 
-  /** The ranges that this node owns and keeps a tree for, in ring order. */
+  /** The ranges that have a tree, in ring order: this node's ranges when the trees are `ready`. */
   get ranges(): number[] {
     return [...this.trees.keys()];
   }
@@ -166,7 +167,7 @@ export class TreeKeeper {
     if (leaf !== undefined) this.incomplete.add(leaf);
   }
 
-  /** Returns the position's leaf as `range/leaf`; undefined if this node does not own the range. */
+  /** Returns the position's leaf as `range/leaf`; undefined if no tree covers the position. */
   private leafOf(position: Position): string | undefined {
     const range = this.ring.rangeAt(position);
     const tree = this.trees.get(range);

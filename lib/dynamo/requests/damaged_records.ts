@@ -1,10 +1,10 @@
 /**
  * Replaces a damaged local record with the merge of the other owners' copies. *Every* other owner
- * must answer, because any of them may hold the only other copy of a write. Until then, local reads
- * of the record fail, so the key never looks absent.
+ * that was not removed must answer, because any of them may hold the only other copy of a write.
+ * Until then, local reads of the record fail, so the key never looks absent.
  *
- * If no owner has a copy, a mark of the loss replaces the record (`StoredRecord.isLost`): see "When
- * a disk fails" in docs/design.md.
+ * If no copy is found, an owner replaces the record with a mark of the loss
+ * (`StoredRecord.isLost`): see "When a disk fails" in docs/design.md.
  */
 import type { NodeContext } from "../node_context.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
@@ -68,7 +68,7 @@ export class DamagedRecords {
     if (sinceUs >= config.patienceMs * MICROS_PER_MS) this.recover(key);
   }
 
-  /** Queues the key of a damaged record for `recoverAgain`, if this node owns the key. */
+  /** Queues a damaged record for `recoverAgain`, if this node serves it as owner and has room. */
   noteDamaged(key: string): void {
     if (this.node.ownership.isPrimaryOf(key)) this.remember(key);
   }
@@ -82,8 +82,8 @@ export class DamagedRecords {
   }
 
   /**
-   * Returns the nodes to ask for a damaged record: the key's other owners. A sole owner asks all
-   * peers, because a former owner or a stand-in may still hold the last copy.
+   * Returns the nodes to ask for a damaged record: the key's other owners, except removed ones. If
+   * there are none, returns all peers, because a former owner or a stand-in may hold the last copy.
    */
   private otherHolders(key: string): readonly NodeId[] {
     const { self, membership, peers } = this.node;
@@ -122,7 +122,7 @@ export class DamagedRecords {
     if (!records.change(key, { kind: "recover", siblings }, out)) this.onNotRecovered(key);
   }
 
-  /** Ends the repair of a damaged record. `isLost` is true if no node had a copy of the record. */
+  /** Ends the repair of a damaged record. `isLost` is true if no copy of the record was found. */
   onRecovered(key: string, isLost: boolean): void {
     this.underWay.delete(key);
     this.damaged.delete(key);

@@ -8,8 +8,8 @@ import type { Caveat } from "../types/records.ts";
 import type { GetCoordinator } from "./get_coordinator.ts";
 
 /**
- * True if this node must coordinate the write even if its own disk fails. Either forwarding has
- * been tried and no node took the write, or the last disk write failed and no other owner is up.
+ * True if this node must coordinate the write even if its own disk fails. Either forwarding found
+ * no node to take the write, or the last disk write failed and no other owner seems up.
  */
 export function mustCoordinate(node: NodeContext, key: string, origin: Origin): boolean {
   if (isLastResort(origin)) return true;
@@ -38,19 +38,20 @@ export function whyNoBlindDelete({ recovery, out }: NodeContext, key: string): D
 }
 
 /**
- * True if the reply is from an owner that lacks the key and has a full disk. A sloppy read then
- * asks a stand-in too, because a write that this owner refused may have gone to a stand-in.
+ * True if the reply is from an owner that lacks the key and has a full disk. A sloppy read may
+ * then ask a stand-in too, because a write that this owner refused may have gone to a stand-in.
  */
 export function isFullOwner(get: GetCoordinator, from: NodeId, caveat?: Caveat): boolean {
   return caveat === "full" && get.responses.isPrimary(from);
 }
 
 /**
- * True if this node's disk may answer the read although no peer has confirmed the disk.
+ * True if this node's disk may answer the read although no peer has confirmed the disk: the node
+ * has restarted, and its wait for the peers has ended without any answer.
  *
  * The disk may be an old backup. That is acceptable for R = 1, which normally allows stale values.
- * The exception is a strict read where writes wait for all owners. With N = 3 and W = 3, even R = 1
- * gives R + W > N, so the read must return the latest acknowledged write.
+ * The exception is a strict read where there are several owners and writes wait for all. With N = 3
+ * and W = 3, even R = 1 gives R + W > N, so the read must return the latest acknowledged write.
  */
 export function mayAnswerAlone(
   { config, out, recovery, ring }: NodeContext,

@@ -10,7 +10,8 @@
  * 3. Nothing was sent, but the disk may have the write, or no other node is left to try. The client
  *    gets the error.
  *
- * A buffered write is none of these cases: it counts as stored here once it is in memory.
+ * A buffered write counts as stored here once it is applied in memory. Only a failure before that,
+ * for example to load the record, leads to case 2 or 3.
  *
  * In case 1 the node replaces its actors, which makes clocks longer. So until a store succeeds, the
  * node stores each write before sending it, unless the write is buffered or no other node can
@@ -41,8 +42,8 @@ export class FailedDisk {
       !this.node.out.guard("store-unsure", !error.definite)
     ) {
       conversations.end(id);
-      // Refuse with the code `overloaded`, on which a forwarder of any release tries the next
-      // owner.
+      // A write that a peer has forwarded is refused with the code `overloaded`, on which a
+      // forwarder of any release tries the next owner.
       const why = refusal("overloaded", `The disk of ${self} is full or fails`);
       writes.passOn({ ...put.request, context: put.context }, put.startedAt, origin, why);
     } else writes.onChangeFailed(id, error);
