@@ -37,8 +37,9 @@ const NEXT_PHASES: Readonly<Record<TransferPhase, readonly TransferPhase[]>> = {
 };
 
 /**
- * The digest under which a source lists a key whose record is damaged, lost or still being stored.
- * This digest says nothing about the record's versions, so the receiver always fetches such a key.
+ * The digest under which a source lists a key whose record is damaged or lost, or is still being
+ * stored but may already have been sent or acknowledged. This digest says nothing about the
+ * record's versions, so the receiver always fetches such a key.
  */
 const UNKNOWN = hexOf(recordDigest("", []));
 
@@ -49,7 +50,8 @@ export class RangeTransfer {
   after: KeyPlace | null = null;
   /**
    * For each key, the digest of a record whose versions this node holds: at first its own record,
-   * and later the one that it last fetched. A key that a source lists with this digest is skipped.
+   * and later the one listed for its last fetch. A key that a source lists with this digest is
+   * skipped, unless the digest is `UNKNOWN`.
    */
   private readonly covered = new Map<string, TreeHash>();
   /** The keys of the current page that have yet to be fetched. */
@@ -62,14 +64,18 @@ export class RangeTransfer {
   hasFailed = false;
   /** The number of records that the transfer has fetched and stored so far. */
   keys = 0;
-  /** True if the owner that gives the range up was not removed. Only that owner is then copied. */
+  /**
+   * True if an owner gives the range up, and had not been removed when the transfer began. Only
+   * that owner is then copied.
+   */
   readonly isSenderAlive: boolean;
   /** The nodes from which the range has yet to be copied in this phase, the current one first. */
   sources: NodeId[];
   /**
    * True once the transfer has copied all keys from a node on which the range was complete: that
-   * node had it since the founding, or from a complete copy. The range then becomes complete here
-   * too. `closing` resets the flag, so with a live sender only the final copy counts.
+   * node's disk counts as having got all the range's data, for example from a complete copy. A
+   * successful transfer then makes the range complete here too. `closing` resets the flag, so with
+   * a live sender only the final copy counts.
    */
   hasCompleteSource = false;
   /** Disks that the copied nodes report as missing. If too many are, writes may have been lost. */
@@ -95,7 +101,7 @@ export class RangeTransfer {
     readonly sender: NodeId | null,
     sources: readonly NodeId[],
     readonly startedAt: Micros,
-    /** The peer from which this node recovers a range that it owns; null if the range is moving. */
+    /** The peer from which this node recovers a range it owns; null if it takes the range over. */
     readonly mergedFrom: NodeId | null = null,
   ) {
     this.sources = [...sources];

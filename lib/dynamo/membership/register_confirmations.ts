@@ -4,8 +4,9 @@
  * confirmations before it skips epochs to join ranges.
  *
  * Any other owner may become the writer's successor, and would count from the epoch that it knows
- * (`epochs.ts`). So the writer may only skip from an epoch that all owners have stored. An owner
- * that already knows of the writer's removal refuses the call, and so confirms nothing.
+ * (`epochs.ts`). So to join ranges, the writer may only skip from an epoch that all owners have
+ * stored. An owner that already knows of the writer's removal refuses the call, and so confirms
+ * nothing.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { RangeRegister } from "../ring/ring_state.ts";
@@ -30,7 +31,7 @@ export class RegisterConfirmations {
 
   constructor(private readonly node: NodeContext) {}
 
-  /** True if the range's other owners have all confirmed that they store this list of owners. */
+  /** True if this list of owners is the initial one, or all other owners confirmed storing it. */
   isConfirmed(register: RangeRegister): boolean {
     return this.missing(register).length === 0;
   }

@@ -1,7 +1,8 @@
 /**
- * Acts for the register writer of a range, which is the range's first owner that was not removed.
- * Only that node advances the range's register, so each range has one history. A new register is
- * durable before any peer gets it. See "Moving a range" in docs/design.md.
+ * Acts for the register writer of a range, which is the range's first owner that was not removed,
+ * or its first planned owner if all were removed. Only that node advances the range's register, so
+ * each range has one history. A new register is durable before any peer gets it. See "Moving a
+ * range" in docs/design.md.
  *
  * If the plan changes and a fence (`range_sender.ts`) is no longer needed, the register writer
  * lifts the fence with a new epoch that has the same owners. A receiver that still asks to take
@@ -57,7 +58,10 @@ export class RegisterWriter {
     this.publish(turns);
   }
 
-  /** Joins neighbouring ranges once all their owners have stored the present lists of owners. */
+  /**
+   * Joins the neighbouring ranges that no token separates and that this node is responsible for,
+   * once their owners have stored the present lists of owners. A join may take several calls.
+   */
   joinRanges(): void {
     const { confirmations, node: { ring } } = this;
     const groups = this.joinable().filter((group) =>
@@ -86,8 +90,9 @@ export class RegisterWriter {
   /**
    * True if this node is the one that may change the range's list of owners, and may do so now. A
    * node with a replaced disk may not know that the list already has a later epoch. So it waits
-   * until it has copied the range from all other owners, which list their keys only if the request
-   * names the epoch that they know. It also waits until those owners have stored its `epochsFrom`.
+   * until it has copied the range from all other owners that were not removed, which list their
+   * keys only if the request names the epoch that they know. It also waits until those owners have
+   * stored its `epochsFrom`.
    */
   private mayAdvance(range: number): boolean {
     if (this.registerWriterOf(range) !== this.node.self) return false;
@@ -100,8 +105,8 @@ export class RegisterWriter {
    * True if all active nodes among `nodes` are known to have stored this node's `epochsFrom`, the
    * lowest epoch that it may give a list of owners (`epochs.ts`), or if this node needs no such
    * bound. A peer shows that it has the bound by answering a boot check, and that answer also
-   * brings the peer's view of the membership. So the peer has told this node of any range that this
-   * node owns but has forgotten with its lost disk.
+   * brings the peer's view of the membership. So if the peer knows of a range that this node owns
+   * but has forgotten with its lost disk, the peer has told this node.
    */
   isKnownTo(nodes: readonly NodeId[]): boolean {
     const { membership, recovery, self } = this.node;
@@ -120,7 +125,8 @@ export class RegisterWriter {
    * cases:
    *
    * - The request names no sender and no receiver, and the caller is not about to give the range
-   *   up. The new epoch keeps the same owners, and only lets fenced owners serve the range again.
+   *   up. The new epoch keeps the same owners, but lets fenced owners serve the range again, and
+   *   makes requests that name the old epoch fail.
    * - The request names the sender and the receiver of the range's next move in this node's plan.
    *
    * `request` is null if this node is the caller, and needs no answer.
@@ -160,8 +166,8 @@ export class RegisterWriter {
 
   /**
    * Asserts that a register (a range's list of owners) made by this node is well formed, and
-   * returns it. Peers' registers are not checked, so nothing is asserted if the present one repeats
-   * an owner.
+   * returns it. The core does not check peers' registers, so nothing is asserted if the present one
+   * repeats an owner.
    */
   private checked(range: number, register: RangeRegister): RangeRegister {
     const { ring } = this.node;
@@ -175,7 +181,7 @@ export class RegisterWriter {
     return register;
   }
 
-  /** Adopts new lists of owners, and sends them to the old and new owners once they are saved. */
+  /** Adopts and saves new lists of owners, then spreads them to the active old and new owners. */
   private publish(registers: readonly RangeRegister[], request: number | null = null): void {
     if (registers.length === 0) return;
     const { node } = this;
@@ -185,9 +191,9 @@ export class RegisterWriter {
         if (id !== node.self && node.membership.isActive(id)) concerned.add(id);
       }
     }
-    // A list of fewer than N owners is sent with the membership entries of all nodes. The remaining
-    // owners must know whether the former owner has left or was removed: only the disk of a removed
-    // owner counts as missing.
+    // A list of fewer than N owners is sent with every membership entry that has ever changed. The
+    // remaining owners must know whether the former owner has left or was removed: only the disk of
+    // a removed owner counts as missing.
     const isShort = registers.some(({ owners }) => owners.length < node.config.n);
     const members = isShort ? node.membership.state().members : [];
     const state: MembershipState = { members, tokens: [], registers };

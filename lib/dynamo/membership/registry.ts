@@ -28,13 +28,13 @@ interface RingListener {
 export type Afterwards =
   | { readonly kind: "respond"; readonly request: number; readonly reply: PeerReply | AdminReply }
   | { readonly kind: "spread"; readonly state: MembershipState; readonly to: readonly NodeId[] }
-  /** Begins a round of gossip with each peer, to bring it every membership entry that it lacks. */
+  /** Begins gossip with up to `toldMax` peers, to bring them the membership entries they lack. */
   | { readonly kind: "gossip"; readonly to: readonly NodeId[] }
   /** Continues a range's transfer once the disk has recorded that the copy is finished. */
   | { readonly kind: "filled"; readonly transfer: number }
   /** Reports that this node's promise to stop serving a range (a fence) has become durable. */
   | { readonly kind: "fenced"; readonly mark: LocalMark }
-  /** Lets the node save whether its disk lacks data, which must wait for the membership's save. */
+  /** Lets the node save whether its disk is settled or recovering, once the membership is saved. */
   | { readonly kind: "disk-state" }
   /** Sends a peer whose view of the membership differs the entries that the peer lacks. */
   | { readonly kind: "reconcile"; readonly peer: NodeId; readonly theirs: MembershipDifference };
@@ -77,7 +77,7 @@ export class Registry {
   private revision = 0;
   /** True if the membership must be saved again: a save failed, or was requested during another. */
   private isDirty = false;
-  /** The view of the membership that is being written to the disk. */
+  /** The view of the membership that is being written to the disk, while `isSaving` is true. */
   private savingView: DurableView;
   durable: DurableView;
 
@@ -168,8 +168,8 @@ export class Registry {
   afterwards(next: Afterwards): void {
     const waiting = this.isDirty ? this.next : this.current;
     const { revision } = this;
-    // Only the latest `reconcile` action is kept for each peer. Otherwise gossip would make the
-    // list of actions that wait for a save grow for as long as the disk fails.
+    // A `reconcile` action replaces an earlier one for the same peer that waits for the same save.
+    // Otherwise, while the disk fails, each answer to a boot check could add a waiting action.
     const at = next.kind !== "reconcile"
       ? -1
       : waiting.findIndex(({ next: each }) => each.kind === "reconcile" && each.peer === next.peer);

@@ -3,8 +3,9 @@
  *
  * A removed node may still be running, and may hold values whose tombstones have since been reaped.
  * So a node that knows of its own removal refuses requests. A removed node that is cut off does not
- * know, so the members also refuse its calls and acknowledge nothing to it. That keeps the node
- * from completing a write which its successor would miss: see "Moving a range" in docs/design.md.
+ * know, so the members that do know also refuse its calls, except a few such as gossip, and
+ * acknowledge none of its writes. That keeps the node from completing a write which its successor
+ * would miss: see "Moving a range" in docs/design.md.
  *
  * A node also keeps itself out in three other cases:
  *

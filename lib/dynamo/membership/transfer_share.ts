@@ -10,8 +10,9 @@
 import type { Micros } from "../types/ids.ts";
 
 /**
- * Client requests are limited once two ticks in a row come more than this late. A single late tick
- * may just mean that the process was paused.
+ * While ranges move, client requests are limited once two ticks in a row come more than this late
+ * with more than `FEW_REQUESTS` in flight. A single late tick may just mean that the process was
+ * paused.
  */
 const OVERLOADED_US = 100_000;
 /**
@@ -21,7 +22,8 @@ const OVERLOADED_US = 100_000;
 const FEW_REQUESTS = 16;
 /**
  * While client requests are limited, a tick that is more than this late sets the limit to half of
- * the limit or of the requests in flight, whichever is less. Any other tick raises the limit.
+ * the limit or of the requests in flight, whichever is less, but not below `LIMIT_MIN`. Any other
+ * tick raises the limit.
  */
 const LATE_US = 50_000;
 const GROWTH = 1.125;
@@ -30,7 +32,7 @@ const LIMIT_MIN = 2;
 const LIMIT_MAX = 4_096;
 
 export class TransferShare {
-  /** The most client requests that may be in flight; `Infinity` while there is no limit. */
+  /** New client requests are refused while this many are in flight; `Infinity` if not in force. */
   limit = Infinity;
   private wasOverloaded = false;
 
@@ -47,13 +49,13 @@ export class TransferShare {
     else this.limit = this.limit > LIMIT_MAX ? Infinity : Math.ceil(this.limit * GROWTH);
   }
 
-  /** Lifts the limit on client requests, because no range is moving. */
+  /** Lifts the limit on client requests, for example because no range is moving. */
   release(): void {
     this.limit = Infinity;
     this.wasOverloaded = false;
   }
 
-  /** Returns why a further client request must be refused, or null if there is room for it. */
+  /** Returns why `limit` rules out a further client request, or null if it leaves room for one. */
   whyFull(inFlight: number): string | null {
     if (inFlight < this.limit) return null;
     return `This node is overloaded while ranges move, and takes only ${this.limit} requests ` +

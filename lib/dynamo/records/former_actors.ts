@@ -1,7 +1,7 @@
 /**
  * Remembers the actors (this node's names in vector clocks) of records that this node has removed
- * from its disk. A stand-in removes a record after each handoff. If it drew a new actor for each
- * later write of the key, the key's clock would grow every time.
+ * from its disk. A stand-in usually removes a record after its handoff. If it drew a new actor for
+ * each later write of the key, the key's clock would grow every time.
  *
  * Without the record, the actor's next dot follows from the client's context alone. So an actor is
  * reused only if that context covers all of the actor's earlier writes. Otherwise the write could
@@ -22,7 +22,7 @@ export class FormerActors {
   /** With more than `keysMax` keys, the key whose record was removed first is forgotten. */
   constructor(private readonly keysMax: number, private readonly out: Guarding) {}
 
-  /** Remembers this node's entry in the clock of a record that is being removed from the disk. */
+  /** Remembers this node's entry, if any, in the clock of a record just removed from the disk. */
   note(key: string, siblings: Siblings, actor: Actor | undefined): void {
     this.byKey.delete(key);
     if (actor === undefined) return;

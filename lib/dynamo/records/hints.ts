@@ -17,7 +17,7 @@ export class HintBook {
   private pending = 0;
   /** The number of hints that disk writes in progress will remove. `held` still includes them. */
   private ending = 0;
-  /** The number of hints added since the start. A scan uses it to notice hints added meanwhile. */
+  /** Counts the hints added since the start, even by failed writes, so a scan notices new ones. */
   added = 0;
   private removed = 0;
   private readonly heldAtStart: number;
