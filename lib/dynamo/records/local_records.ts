@@ -78,7 +78,7 @@ export class LocalRecords {
     return false;
   }
 
-  /** Returns the range's keys that were sent or acknowledged, but are still being stored. */
+  /** Returns the range's keys still being stored that may already be sent or acknowledged. */
   keysSentWithin(start: Position, end: Position): string[] {
     const keys: string[] = [];
     for (const { key, sent } of this.works.values()) {
@@ -88,7 +88,7 @@ export class LocalRecords {
   }
 
   /**
-   * Returns a scanned page with the old siblings of each record whose store is still in progress. A
+   * Returns a scanned page with the old siblings, if known, of each record still being stored. A
    * scan can see a store before the store is reported. The Merkle trees apply the change when it is
    * reported, and would apply it twice if the page already had the new siblings.
    */
@@ -155,7 +155,7 @@ export class LocalRecords {
     this.worksBusy--;
   }
 
-  /** Handles a finished disk read. `full` is set if there is no record and no room for one. */
+  /** Handles a finished disk read. `full` means that there is no record and no room for one. */
   onLoaded(id: number, record: StoredRecord | null, out: Outbox, full?: true): StorageCompletion[] {
     this.owner.disk.onEnd(id, out.now);
     const waiting = this.reads.take(id);
@@ -228,7 +228,7 @@ export class LocalRecords {
   }
 
   /**
-   * Applies the key's waiting changes, and begins a disk write if they have changed the record.
+   * Applies the key's waiting changes, and begins a disk write if any of them needs one.
    * Otherwise completes the changes at once, and marks the key as idle.
    */
   private advance(work: Work, out: Outbox, completions: StorageCompletion[]): StorageCompletion[] {
@@ -251,9 +251,9 @@ export class LocalRecords {
   private save(work: Work, before: StoredRecord, out: Outbox): void {
     const { key, position, record } = work;
     const hints = hintChange(before, record, deliveredBy(work.applied));
-    // The disk's index of hints drops every node that a hint was delivered to, but the hint counts
-    // drop only hints that the record had. A hint can be delivered twice, and counting both would
-    // leave another hint undelivered.
+    // The disk's index of hints drops a delivered hint even if the record no longer had it, but the
+    // hint counts drop only hints that the record had. A hint can be delivered twice, and counting
+    // both could leave another hint undelivered.
     work.hints = hintChange(before, record, []);
     if (work.hints !== null) this.owner.hints.expect(work.hints);
     const isOver = record.hintFor === undefined && record.siblings.length === 0 && !record.isLost;
@@ -274,8 +274,8 @@ export class LocalRecords {
       case "merge":
         return this.versions.merge(work, change, out);
       case "recover":
-        // The damaged record has become readable or has been removed. A node that does not own the
-        // key skips the merge, which could bring back a copy that it has handed over.
+        // The damaged record has become readable or has been removed. A node that neither owns the
+        // key nor is about to skips the merge, which could bring back a copy that it handed over.
         if (!this.owner.ownership.isForeign(work.key)) {
           return this.versions.merge(work, change, out);
         }
@@ -298,7 +298,7 @@ export class LocalRecords {
         work.record = { ...work.record };
         return { change, context: null, refusal: null };
       case "hint-done":
-        // If the record has changed since it was sent, the hint stays: the target lacks the change.
+        // The hint stays if the siblings have changed since they were sent: its node may lack some.
         if (!out.guard("hint-changed", !sameSiblings(work.record.siblings, change.siblings))) {
           work.record = withoutHint(work.record, change.target);
         }

@@ -21,8 +21,8 @@ export type Change =
     /** True if the write counts as stored here once it is in memory, before the disk commits it. */
     readonly buffered: boolean;
     /**
-     * True if no other node can coordinate the write. Such a write is sent to the replicas while
-     * the disk is still storing it, even if the last disk write failed.
+     * True if this node must coordinate the write even on a failing disk, for lack of another node.
+     * Such a write is sent to the replicas while it is stored, even if the last disk write failed.
      */
     readonly isLastResort?: boolean;
   }
@@ -39,7 +39,10 @@ export type Change =
     readonly repair?: number;
     /** The id of the `KeyPull` (one key's fetch while a range is copied) that awaits the merge. */
     readonly pull?: number;
-    /** True if the source has only a placeholder for a lost record. The placeholder is copied. */
+    /**
+     * True if the node from which a range is copied reports only a placeholder for this lost
+     * record. The placeholder is copied, unless this node has a version of the key.
+     */
     readonly isLost?: boolean;
   }
   /** Removes the hint for `target` after a delivery, if the record still has these siblings. */
@@ -51,13 +54,13 @@ export type Change =
    */
   | { readonly kind: "drop"; readonly digest: TreeHash; readonly drop: number }
   /**
-   * Removes an orphaned copy that every owner has confirmed, if the copy still matches `digest` and
-   * this node still does not own the key.
+   * Removes a non-owner's copy of a record that every owner has confirmed. The copy stays if it has
+   * a hint, no longer matches `digest`, or is still needed here (`LocalRecords.mayLetGo`).
    */
   | { readonly kind: "let-go"; readonly digest: TreeHash }
   /** Stores the record again unchanged, because it is damaged on the disk but intact in a cache. */
   | { readonly kind: "rewrite" }
-  /** Replaces an unreadable record with `siblings`, the merge of the other nodes' copies. */
+  /** Replaces a record, if still unreadable, with `siblings`: the merge of other nodes' copies. */
   | { readonly kind: "recover"; readonly siblings: Siblings };
 
 export type Read =
@@ -65,10 +68,10 @@ export type Read =
   | {
     readonly kind: "request";
     readonly request: number;
-    /** True if the read also sees versions that were sent to peers but are still being stored. */
+    /** True if the read also sees versions still being stored that peers may have been sent. */
     readonly withSent?: boolean;
   }
-  /** A read with which this node checks whether a key's tombstone may be reaped. */
+  /** A read that checks whether a key's tombstone may be removed, or its clocks shortened. */
   | { readonly kind: "reap"; readonly look: number }
   /** A read for `orphan.check`, by which a peer asks whether this node has the same record. */
   | { readonly kind: "orphan"; readonly request: number };
@@ -79,8 +82,8 @@ export interface PendingRead {
   /** Siblings that were still being stored when the read began, and are merged into its result. */
   readonly ahead: Siblings;
   /**
-   * True if this disk had never held the full data of the key's range when the read began. If the
-   * range's data arrives during the load, the read's empty result must still not look reliable.
+   * True if, when the read began, this node owned the key but its disk had never held all data of
+   * the key's range. If that data arrives during the load, an empty result is still not reliable.
    */
   readonly isLost: boolean;
 }
@@ -118,7 +121,7 @@ export type StorageCompletion =
     readonly change: Change;
     readonly key: string;
     readonly error: DynamoError;
-    /** The context for the client, if the local commit failed but W replicas have the write. */
+    /** The context of a write whose local commit failed, for the client if W is still reached. */
     readonly context?: CausalContext | null;
   }
   | {

@@ -18,7 +18,7 @@ export interface Applied {
   readonly refusal: DynamoError | null;
 }
 
-/** The state of the changes of one key, while they are in progress and for a while afterwards. */
+/** The state of one key's changes in progress. With the phase `idle`, the key has none. */
 export interface Work {
   readonly key: string;
   readonly position: Position;
@@ -29,7 +29,7 @@ export interface Work {
   phase: "idle" | "loading" | "probing" | "storing";
   /** The loaded record, with all changes that have been applied since. */
   record: StoredRecord;
-  /** The record as it is on disk once any disk write in progress ends; null before the load. */
+  /** The record as it is on disk once any disk write in progress succeeds; null before the load. */
   stored: StoredRecord | null;
   /** The siblings from before the disk write in progress; null if the record was unreadable. */
   before: Siblings | null;
@@ -37,9 +37,9 @@ export interface Work {
   applied: Applied[];
   /** The actor (the name in vector clocks) of the record being removed, for `FormerActors`. */
   givenAway: Actor | undefined;
-  /** The siblings being stored, if a buffered write in them is acknowledged already; else empty. */
+  /** The siblings being stored, if a buffered change in them counts as stored; else empty. */
   buffered: Siblings;
-  /** The siblings being stored, if they were already sent or acknowledged to others; else empty. */
+  /** The siblings being stored, if they may already be sent or acknowledged; else empty. */
   sent: Siblings;
   /** How the disk write in progress changes the record's hints. */
   hints: HintChange | null;
@@ -94,7 +94,8 @@ export function settle(work: Work): StorageCompletion[] {
 
 /**
  * Returns the outcomes of the applied changes after their store has failed. The storage error is
- * definite only if the disk was full, and so stored nothing, and no other node was sent the record.
+ * definite only if the disk was full or read-only, and so stored nothing, and the record cannot
+ * have been sent or acknowledged yet.
  */
 export function failures(work: Work, reason: string, isFull: boolean): StorageCompletion[] {
   const { key, applied, sent } = work;
@@ -111,10 +112,10 @@ export function refusals({ key, waiting }: Work, error: DynamoError): StorageCom
 
 /**
  * True if the disk must be tested, by storing the record unchanged, before a waiting write is
- * applied. The test is due if the last store failed and the disk was not full. Unlike a full disk,
- * a failing disk may keep a store that it reports as failed. A write that had been tried on such a
- * disk could not be passed to another coordinator, because it might then exist twice. There is no
- * test if one of the writes has no other coordinator anyway.
+ * applied. The test is due if the last store failed, unless the disk was full or read-only. Any
+ * other failing disk may keep a store that it reports as failed. A write that had been tried on
+ * such a disk could not be passed to another coordinator, because it might then exist twice. There
+ * is no test if one of the writes has no other coordinator anyway.
  */
 export function needsProbe({ waiting }: Work, failure: StoreFailure | null): boolean {
   return failure === "other" && waiting.some(({ kind }) => kind === "write") &&
@@ -125,7 +126,7 @@ export function needsProbe({ waiting }: Work, failure: StoreFailure | null): boo
  * Returns the outcomes that need not wait for the commit that has just begun, and sets
  * `work.buffered` and `work.sent`. Unless it was refused, a buffered change is complete at once,
  * and any other write gets the outcome `storing`, which lets its coordinator send it to peers.
- * After a failed commit, `storing` is given only if one of the writes has no other coordinator.
+ * If the last commit failed, `storing` is given only if one of the writes has no other coordinator.
  */
 export function outcomesAhead(work: Work, failure: StoreFailure | null): StorageCompletion[] {
   const { key, record: { siblings }, applied } = work;

@@ -19,7 +19,7 @@ export function siblingRefusal(
   before: Siblings,
   { siblings }: Written,
 ): DynamoError | null {
-  // A write that leaves a single version is always allowed, whatever its size.
+  // The limits on siblings do not apply to a write that leaves a single version.
   if (siblings.length === 1) return null;
   const isCrowded = siblings.length > siblingsMax && siblings.length > before.length;
   const bytes = valueBytes(siblings);

@@ -16,9 +16,9 @@ export function isSame(record: StoredRecord, digest: TreeHash | undefined): bool
 }
 
 /**
- * Returns the actor under which this node numbers the record's writes, if it may still be used once
- * the siblings are replaced by `after`. Returns undefined if `after` has forgotten the actor's
- * highest counter, because two writes would then get the same number.
+ * Returns the actor under which this node numbers the record's writes, for the record to keep once
+ * the siblings are replaced by `after`. Returns undefined if there is none, or if `after` has
+ * forgotten the actor's highest counter, because two writes could then get the same number.
  */
 export function actorAfter({ siblings, actor }: StoredRecord, after: Siblings): Actor | undefined {
   if (actor === undefined) return undefined;

@@ -1,7 +1,7 @@
 /**
- * Applies the two changes that bring new versions into a record: a client's write, and a merge of
- * another node's siblings. A change updates `work.record` unless it is refused. `local_records.ts`
- * stores the result.
+ * Applies a client's write, or a merge of another node's siblings, to a record in memory
+ * (`work.record`). A refused change leaves the record as it is. `local_records.ts` stores the
+ * result.
  */
 import type { Actors } from "../context/actors.ts";
 import type { Outbox } from "../outbox.ts";
@@ -109,7 +109,7 @@ export class VersionChanges {
 
   /**
    * Returns an error if the change needs a new hint and this node has no room for it; else null. A
-   * coordinator that gets this error from a peer asks another stand-in.
+   * coordinator that gets this error from a peer looks for another stand-in.
    */
   private hintRefusal({ key, record, stored }: Work, target: NodeId | null): DynamoError | null {
     if (target === null || hintOf(record, target) !== undefined) return null;

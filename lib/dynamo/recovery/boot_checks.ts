@@ -96,7 +96,7 @@ export class BootChecks {
   /**
    * Ends a call that checked this node's disk with a peer; `answer` is null if the call has failed.
    * If gossip is off, a check that carried news is repeated until an answer shows that the peer has
-   * the same membership as this node.
+   * the same membership as this node, or until the peer is no longer a member.
    */
   end({ id, peer, hasNews }: BootCheck, answer: BootAnswer | null): void {
     const { conversations, config, peers } = this.node;
@@ -130,7 +130,7 @@ export class BootChecks {
   }
 
   /**
-   * Answers a caller that is on the other side of a restore from snapshots. Sends the whole
+   * Answers a caller if it or this node has missed a restore from snapshots. Sends the whole
    * membership, and records nothing.
    */
   answerOutsider(request: number, from: NodeId, asked: RequestOf<"boot.check">): void {
@@ -143,10 +143,10 @@ export class BootChecks {
     const reply = this.answerTo(from, asked);
     doubts.onPeerW(from, asked.w);
     this.noteLife(from, asked.life, asked.status);
-    // Without gossip, the caller does not report its disk's state again, so this node saves that
-    // state before it answers. With gossip, or to an `unconfirmed` caller, the answer leaves at
-    // once: a restarted caller takes no writes while it waits, and a full disk must not prolong
-    // that wait.
+    // Without gossip, the caller may never report its disk's state again, so this node saves a new
+    // boot or incarnation of the caller before it answers. With gossip, or to an `unconfirmed`
+    // caller, the answer leaves at once: a restarted caller may take no writes until it has an
+    // answer, and a full disk must not prolong that wait.
     const isNoted = node.config.gossipIntervalMs === 0 && asked.status !== "unconfirmed";
     if (!isNoted || registry.isDurable) node.out.respond(request, reply);
     else registry.afterwards({ kind: "respond", request, reply });

@@ -2,8 +2,8 @@
  * Runs the copies of ranges that `holdings.ts` asks for, and detects when they may miss writes.
  *
  * Both sides of a copy report the missing disks that they know of. This file counts those disks,
- * and raises a doubt (`doubts.ts`) when W disks of a range are missing. If a missing disk returns,
- * this file hands its records to their owners. See "Ranges in doubt" in docs/design.md.
+ * and raises a doubt (`doubts.ts`) when W disks of a range, and at least two, are missing. If such
+ * a disk returns, its records are handed to their owners. See "Ranges in doubt" in docs/design.md.
  */
 import type { MembershipActs } from "../membership/membership_acts.ts";
 import type { RangeReceiver } from "../membership/range_receiver.ts";
@@ -47,7 +47,7 @@ export class Copying {
     }
   }
 
-  /** Begins to copy all owned ranges again, because this disk is a replacement or a backup. */
+  /** Begins to copy all owned ranges again, usually as this disk is a replacement or a backup. */
   refill(): void {
     const { out, recovery } = this.node;
     const wasCopied = out.guard("backup-copied", this.copiers.size > 0);
@@ -102,7 +102,7 @@ export class Copying {
     const copy = recovery.holdings.copies.get(start);
     if (copy === undefined) return;
     const { reason, sources, seen, hasCompleteSource } = copy;
-    // Missing disks are counted only while this node is copying the range because of one. Otherwise
+    // Count the missing disks only if this node is copying the range because of one. Otherwise
     // a slow copy could add up disks that were never missing at the same time, such as n2's disk,
     // which was refilled in the morning, and n3's, which was lost at noon.
     if (recovery.makesUpFor(start).length > 0) this.count(ring.range(ring.rangeAt(start)), seen);
@@ -137,10 +137,10 @@ export class Copying {
   }
 
   /**
-   * True if this node's disk is the disk `missing`, and not a backup of that disk. `verdictOf`
-   * alone cannot tell: after a refill and a restart, a backup's incarnation and count of changes
-   * may have overtaken those of the missing disk. `olderThan` still lists that disk's last known
-   * boot.
+   * True if this node's disk is the disk `missing`, and is not known to be a backup of that disk.
+   * `verdictOf` alone cannot tell: after a refill and a restart, a backup's incarnation and count
+   * of changes may have overtaken those of the missing disk. `olderThan` still lists that disk's
+   * last known boot.
    */
   private isDisk(missing: MissingDisk): boolean {
     const { boot, recovery: { trust } } = this.node;
@@ -149,7 +149,7 @@ export class Copying {
   }
 
   /**
-   * Offers all records of this returned disk to their owners, and marks the disk as back once the
+   * Offers this returned disk's readable records to their owners, and marks it as back once the
    * owners have confirmed them. If the cluster stopped waiting for the disk before that, the disk
    * could go missing again with the only copy of a write.
    */
@@ -167,17 +167,17 @@ export class Copying {
    * and returns true if anything was new.
    *
    * If the merge ends the last doubt about a lost range, the range becomes complete on this disk:
-   * the missing disks have handed their records back, or an operator has given them up. Waiting for
-   * an owner with a complete disk would not work, because the returned disks may belong to former
-   * owners.
+   * enough missing disks have handed their records back, or an operator has given them up. Waiting
+   * for an owner with a complete disk would not work, because the returned disks may belong to
+   * former owners.
    *
-   * The exception is a range with fewer than W owners, whose loss raises no doubt of its own:
+   * The exception is a range with one owner or fewer than W, whose loss raises no doubt of its own:
    *
    * 1. A doubt waits for disks of n2 and n3, and n1 has become the range's only owner.
    * 2. n1 loses its disk. The range is lost, but one missing disk raises no doubt.
    * 3. The old doubt ends. That says nothing about n1's data, so the range must stay lost.
    *
-   * Such a range becomes complete only if a doubt was waiting for a disk of this node.
+   * The merge makes such a range complete only if a doubt was waiting for a disk of this node.
    */
   learn(record: DoubtRecord): boolean {
     const { config, recovery: { doubts, holdings }, ring, self } = this.node;
@@ -225,7 +225,8 @@ export class Copying {
 
   /**
    * Carries out `admin accept-loss`: the owned ranges among `starts` count as complete with
-   * whatever data they have. Returns the starts of the ranges whose loss or doubt has ended.
+   * whatever data they have. A doubt (a report of possibly lost writes) ends only if all its ranges
+   * are among `starts`. Returns the starts of the ranges whose loss or doubt has ended.
    */
   accept(starts: readonly Position[]): Position[] {
     const { recovery: { holdings, doubts }, ring, peers } = this.node;
