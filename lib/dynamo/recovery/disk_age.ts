@@ -52,7 +52,7 @@ export class DiskAge {
 
   /**
    * True if `era`, the counter for reaping tombstones, is at least two ahead of this disk's era.
-   * Downtime cannot explain such a gap.
+   * A member that was merely down is at most one era behind.
    */
   isBehind(era = 0): boolean {
     return era >= this.node.membership.era + ERAS_BEHIND_MIN;
@@ -76,7 +76,7 @@ export class DiskAge {
   /**
    * Returns the part of a membership update that this node may merge. An update without an era (the
    * counter for reaping tombstones) is returned whole. Of any other update, a node whose disk is
-   * under suspicion gets only the other members' entries.
+   * under suspicion gets at most the other members' entries.
    *
    * A former member gets no era but that of the cluster's founding or last restore. The same holds
    * for a disk that may be outdated, until a peer has answered a boot check. Otherwise delayed
@@ -164,11 +164,12 @@ export class DiskAge {
     if (this.inquiry === null) return;
     const { isMember: wasMember, recovery, registry, out, boot: { self, dataId } } = this.node;
     const { view, answers, lives, hasRecords } = this.inquiry;
-    // Only a peer's answer to this node's own question (a boot check) proves the disk too old,
-    // because only such an answer brings that peer's whole view of the membership.
+    // Only a peer's answer to this node's own question (a boot check) counts as proof that the disk
+    // is too old. Other messages may bring only a part of that peer's view of the membership.
     const isShown = [...answers.values()].some((answer) => this.isBehind(eraOf(answer)));
     // If all peers have answered and none is two eras of tombstone reaping ahead, the disks that
-    // were ahead are gone. This disk is then cleared, as a restart would find no evidence either.
+    // were ahead are gone. A restart would find no evidence either, so this disk is cleared, unless
+    // it has missed a restore from snapshots.
     const isRefuted = !isShown && !recovery.isApart &&
       view.peers.every((peer) => answers.has(peer));
     if (!(isShown || isRefuted) || hasRecords === null) return;
@@ -181,8 +182,8 @@ export class DiskAge {
       // at once with what peers have reported of this node's earlier boots. Otherwise the disk
       // would seem to be the latest until the peers answer again.
       for (const life of lives.values()) this.driver.judge(life);
-      // A member's disk that is two eras of tombstone reaping behind is a backup, whatever its
-      // peers remember of the disk.
+      // A member's disk that is two eras of tombstone reaping behind counts as a backup, whatever
+      // its peers remember of the disk.
       if (isShown && wasMember && !isRemoved && this.node.isMember) {
         this.driver.on({ kind: "other-disk", cause: ROLLED_BACK, life: null });
       }
@@ -204,7 +205,8 @@ function eraOf({ membership }: BootAnswer): number {
  * Returns true if each of the node's ranges has another owner with a complete disk, so that the
  * host may set this disk aside. Returns false if all other owners of some range lack that range,
  * and null while more answers are needed. A recovering owner counts as lacking the range: its
- * refill waits for this node, so waiting for that owner would be a deadlock.
+ * refill waits for this node, so waiting for that owner would be a deadlock. Removed owners are
+ * left out.
  */
 function isRefillable(self: NodeId, { view, answers }: Inquiry): boolean | null {
   const { ring } = view;

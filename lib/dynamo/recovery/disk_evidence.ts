@@ -18,8 +18,9 @@ export class DiskEvidence {
   ) {}
 
   /**
-   * Reports a member's disk as replaced if the membership shows that the node has had another disk.
-   * If the node's entry names no directory, any disk that is not saved as settled is reported.
+   * Reports a member's disk as replaced if its membership entry names another data directory, or if
+   * the disk is newly admitted and already owns ranges that it lacks. If the entry names no
+   * directory, any disk that is not saved as settled is reported.
    */
   judgeDirectory(): void {
     const { membership, boot, self, removal, recovery: { holdings } } = this.node;
@@ -39,8 +40,8 @@ export class DiskEvidence {
   }
 
   /**
-   * Compares this disk with a life (an earlier start of this node) that a peer remembers. Reports
-   * any other disk that the life reveals, and raises this node's incarnation above the life's.
+   * Compares this disk with a life (one start of this node) that a peer remembers, and may report
+   * the disk as rolled back or replaced. Raises this node's incarnation above the life's if needed.
    * Returns true if the life confirms this disk. A life of the present boot is ignored.
    */
   assess({ dataId, incarnation, bootNumber, writes }: Life): boolean {
@@ -52,8 +53,8 @@ export class DiskEvidence {
     // A peer on an old backup may remember a data directory that this node had when it was once
     // removed. That memory counts as evidence only if this disk is already known to be replaced.
     const isRelevant = !entry?.removedData?.includes(dataId) || recovery.cause === "replaced";
-    // A node that founded the cluster alone and restarts on an empty disk founds it anew, with the
-    // new directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
+    // A node that founded the cluster alone and restarts on an empty disk may found it anew, with
+    // the new directory. `judgeDirectory` sees no mismatch, so only a peer's memory shows the loss.
     const isFoundedAnew = boot.previous === undefined && entry?.version === 1;
     if (isRelevant && verdict === "older") this.report(ROLLED_BACK, life);
     else if (

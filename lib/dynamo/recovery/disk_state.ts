@@ -35,7 +35,10 @@ export class DiskStateKeeper {
     return { dataId, incarnation, bootNumber, writes };
   }
 
-  /** The status of this disk, as it is reported to peers in gossip and boot checks. */
+  /**
+   * The status of this disk, as it is reported to peers in gossip and boot checks. Boot checks
+   * override the status while the disk may be outdated or waits for a restore from snapshots.
+   */
   get status(): LifeStatus {
     if (this.saved.condition === "recovering") return "recovering";
     const serving = servingOf(this.node.recovery.trust);
@@ -81,8 +84,8 @@ export class DiskStateKeeper {
     const { wanted } = this;
     const { incarnation, condition } = wanted;
     if (this.saving !== null || this.documentsAwaited > 0 || isSame(wanted, this.saved)) return;
-    // A disk that never belonged to a member saves its incarnation only when it first becomes
-    // settled or recovering.
+    // If the incarnation was raised after the start, saving it waits until the disk first becomes
+    // settled or recovering. That normally happens when the node becomes a member.
     if (condition === undefined) return;
     this.saving = wanted;
     this.node.out.saveDiskState({ incarnation, condition });

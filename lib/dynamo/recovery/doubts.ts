@@ -1,7 +1,7 @@
 /**
- * Keeps the cluster's *doubts*. A doubt names ranges of which W disks were missing at the same
- * time, so that acknowledged writes may be only on those disks. See "Ranges in doubt" in
- * docs/design.md.
+ * Keeps the cluster's *doubts*. A doubt names ranges of which W disks (at least two) were missing
+ * at the same time, so that acknowledged writes may be only on those disks. See "Ranges in doubt"
+ * in docs/design.md.
  *
  * A doubt changes in three ways: it gains ranges, its disks come back, and it ends. No such change
  * is ever undone. So the nodes' records of doubts merge in any order, and a node that has missed
@@ -44,7 +44,7 @@ export class Doubts {
     this.ended = new Set(stored?.ended);
   }
 
-  /** This node's W as a field of a message. An absent field means {@link W_MIN}. */
+  /** This node's W as a field of a message. The field is absent if W is at most {@link W_MIN}. */
   get toldW(): { readonly w?: number } {
     return this.ownW > W_MIN ? { w: this.ownW } : {};
   }
@@ -139,7 +139,7 @@ export class Doubts {
 
   /**
    * Marks the matching missing disks as back. A doubt, which reports a possible loss of writes,
-   * ends when fewer than W of its disks are still missing.
+   * ends when the disks that are still missing belong to fewer than W nodes.
    */
   onBack(isBack: (disk: MissingDisk) => boolean): void {
     for (const doubt of this.open.values()) this.update(doubt, isBack);

@@ -1,9 +1,9 @@
 /**
  * Tracks two facts for each range on this disk. `copying.ts` acts on them.
  *
- * - The owners from which the range must still be copied. A range is copied from every other owner,
- *   because any of them may hold the last copy of a write. See "Copying a range again" in
- *   docs/design.md.
+ * - The owners from which the range must still be copied. A range is copied from every other owner
+ *   that was not removed, because any of them may hold the last copy of a write. See "Copying a
+ *   range again" in docs/design.md.
  * - Whether the range was ever *complete* on this disk. A copy makes a range complete only if it
  *   was complete on one of the sources, because empty disks that copy from each other prove
  *   nothing. See "Lost ranges" in docs/design.md.
@@ -19,29 +19,29 @@ import { lifeOfDirectory, removedDisks } from "./lives.ts";
 /** The reasons to copy a range from its other owners. If several apply, the first one counts. */
 const REASONS = ["refill", "new-owner", "removal", "loss"] as const;
 
-/** The progress of copying one range from all its other owners. */
+/** The progress of copying one range from all its other owners, except removed ones. */
 interface Copy {
   /**
    * Why the range is copied. With `refill` and `new-owner`, the disk must not answer reads of the
    * range until the copy ends.
    *
-   * - `refill`: this disk has replaced another, or is a backup.
+   * - `refill`: this disk counts as a replacement or a backup.
    * - `new-owner`: this node became an owner without a transfer, for example when one list of
    *   owners overrode another that its writer had not heard of. Or the range got a new owner during
    *   a refill or while it was incomplete here, so an earlier copy may have asked the wrong owners.
    * - `removal`: an owner has gone without a successor, so some writes have one copy fewer.
-   * - `loss`: the range's full data was never here, and another owner reports that it has it.
+   * - `loss`: this disk may lack some of the range's data, and another owner reports having it all.
    */
   readonly reason: (typeof REASONS)[number];
   /** The range's other owners, without removed ones, including those already copied from. */
   readonly others: readonly NodeId[];
   /** The owners still to be copied from, in the order in which they are tried. */
   readonly sources: readonly NodeId[];
-  /** The disks of the range's owners that have left or were removed without a successor. */
+  /** The disks that this copy makes up for: their nodes left or were removed with no successor. */
   readonly removed: readonly MissingDisk[];
   /** The missing disks that the range's other owners report. Too many mean possible data loss. */
   readonly seen: readonly MissingDisk[];
-  /** True once the range was copied from a disk that had received the range's full data. */
+  /** True once the range was copied from a disk that counts as having the range's full data. */
   readonly hasCompleteSource: boolean;
 }
 
@@ -58,8 +58,9 @@ interface Part {
 /**
  * The stage of this node's refill, in which a replaced or rolled-back disk gets its data back.
  *
- * - `untold`: the node is still catching up with the membership. A removal that the node hears of
- *   in this stage may have been repaired long ago, so the removed disk is not counted as missing.
+ * - `untold`: the node is still catching up with the membership. If a range loses an owner in this
+ *   stage, the loss may have been repaired long ago, so that owner's disk does not count as
+ *   missing.
  * - `filling`: the node knows its ranges, and copies them.
  * - `done`: no refill is under way.
  */
@@ -71,9 +72,9 @@ export class Holdings {
   /** The ranges still to be copied from other owners, by start, in the order they are tried. */
   readonly copies = new Map<Position, Copy>();
   /**
-   * The starts of the ranges whose full data this disk has never held. The set covers the ranges
-   * that this node owns, and those that it has copied in order to become an owner. The set is saved
-   * as `neverComplete` in the membership document.
+   * The starts of the ranges that this disk is not known to have received in full. The set covers
+   * the ranges that this node owns, and those that it has copied in order to become an owner. The
+   * set is saved as `neverComplete` in the membership document.
    */
   private incomplete: Set<Position>;
 
@@ -86,8 +87,8 @@ export class Holdings {
   ) {
     this.incomplete = new Set(neverComplete ?? (isComplete ? [] : this.owned));
     // Resume the copying that makes up for an owner that went without a successor, if a restart
-    // interrupted it. The ranges need not be stored: an owner lacks a successor only if every
-    // member owns every range, so all ranges are affected.
+    // interrupted it. The ranges are not stored, so all are copied: an owner normally lacks a
+    // successor only if every member owns every range.
     if (unreplaced.length === 0) return;
     for (const start of this.owned) this.begin(start, "removal", { removed: unreplaced });
   }
@@ -104,7 +105,7 @@ export class Holdings {
       .filter((id) => id !== self && !membership.isGone(id));
   }
 
-  /** The starts of this node's ranges whose full data this disk has never held. */
+  /** The starts of this node's ranges that this disk is not known to have received in full. */
   get neverComplete(): Position[] {
     return this.isAllComplete ? [] : this.owned.filter((start) => this.wasNeverComplete(start));
   }
@@ -193,14 +194,14 @@ export class Holdings {
     this.copies.set(start, { ...copy, sources: [...others, owner] });
   }
 
-  /** Ends the range's copying. The range is now complete here if any source had its full data. */
+  /** Ends the range's copying, and marks its data as complete if it was so on any source. */
   end(start: Position): void {
     if (this.copies.get(start)?.hasCompleteSource === true) this.setComplete(start, true);
     this.copies.delete(start);
   }
 
   /**
-   * Carries the unfinished copying and the incomplete ranges, whose full data this disk never had,
+   * Carries the unfinished copying and the incomplete ranges, whose data this disk may lack,
    * over to a new ring, in which ranges may be split, joined or owned by other nodes. A new range
    * inherits from the old ranges that it overlaps. It is incomplete if this node got any part
    * without a transfer, or if any part was incomplete and this node has not just given it up.
@@ -264,8 +265,8 @@ export class Holdings {
     // The copying of a range keeps its progress only if the new range lies within one old range and
     // has the same owners. A new owner may hold writes that its predecessor lacked.
     const [{ had, copy }] = parts as [Part];
-    // The copying of a range keeps its progress only if `others` has all present owners. Equal
-    // lists of owners in the old and the new ring are not enough:
+    // The copying of a range keeps its progress only if `others` has all other owners that are not
+    // removed. Equal lists of owners in the old and the new ring are not enough:
     // 1. n1 copies its ranges again. n2 is removed, so n1 skips n2 and counts its disk as missing.
     // 2. n2 is admitted again on an empty disk before the range has moved.
     // 3. n2 no longer counts as removed. Unless n1 asks n2 again, n1 overlooks n2's missing disk.

@@ -2,8 +2,8 @@
  * Detects that a node has started on an older copy of its disk.
  *
  * A backup looks complete to the node that starts on it, so the evidence must come from peers. Each
- * peer stores the last *life* that it has heard of: the node's directory id, incarnation, boot
- * number and count of changes. After a start, the node compares those lives with its disk.
+ * peer normally stores the last *life* that it has heard of: the node's directory id, incarnation,
+ * boot number and count of changes. After a start, the node compares those lives with its disk.
  *
  * Suppose that n1 is backed up in incarnation 4, after 100 changes. Later n1 starts on that backup,
  * in incarnation 5. What exposes the backup depends on what n1 did in between:
@@ -21,15 +21,15 @@ import type { Guarding } from "../types/guards.ts";
 import type { NodeId } from "../types/ids.ts";
 import { type Life, type LifeStatus, type PeerLife, UNKNOWN_DIRECTORY } from "../types/life.ts";
 
-/** What a peer's memory of a node's last run says about the disk that the node has started on. */
+/** What a peer's memory of one run of a node says about the disk that the node has started on. */
 type Verdict =
-  /** The disk is an old copy: the peer remembers a later start or change of the node. */
+  /** The peer remembers a later start or change of the node, on this data directory or another. */
   | "older"
   /** The peer remembers the node on this data directory, and nothing that the disk lacks. */
   | "same"
   /** The peer remembers the node's present run, which cannot show whether the disk is a backup. */
   | "current"
-  /** The peer remembers an earlier data directory of the node, which says nothing of this one. */
+  /** The peer remembers another data directory of the node, which is not known to be later. */
   | "unrelated";
 
 /** Compares what a peer remembers of this node with the disk that the node started on. */
@@ -65,7 +65,7 @@ export function lifeOfDirectory(dataId = UNKNOWN_DIRECTORY): Life {
   return { dataId, incarnation: 0, bootNumber: 0, writes: 0 };
 }
 
-/** Returns the last data directory of each removed node among `nodes`, with all counters at 0. */
+/** Returns the last known data directory of each removed node in `nodes`, with all counters 0. */
 export function removedDisks(membership: Membership, nodes: readonly NodeId[]): PeerLife[] {
   return nodes.filter((id) => membership.isGone(id))
     .map((id) => ({ id, ...lifeOfDirectory(membership.entry(id)?.removedData?.at(-1)) }));
@@ -78,8 +78,9 @@ export function removedDisks(membership: Membership, nodes: readonly NodeId[]): 
 export const INCARNATION_MAX = 33_554_432;
 
 /**
- * The gap that a node leaves above an incarnation that a peer remembers of another directory. The
- * peers that answer may not know of that directory's last starts. Without the gap:
+ * The gap that a node leaves when it must raise its incarnation above one that a peer remembers of
+ * another directory. The peers that answer may not know of that directory's last starts. Without
+ * the gap:
  *
  * 1. n1 reaches incarnation 7 on directory A. n3 knows that, but n2 has only heard of 5.
  * 2. n1 starts on directory B while n3 is down. n1 hears of 5 from n2, and takes incarnation 6.
@@ -104,7 +105,7 @@ export function witnessesOf(
   return [...sorted.slice(place + 1), ...sorted.slice(0, place)].slice(0, WITNESSES_MAX);
 }
 
-/** A peer's disk state, which `PeerLives` updates in place on heartbeats. Callers get copies. */
+/** A peer's disk state, which `PeerLives` updates in place. `PeerLives.of` returns a copy. */
 type KeptLife = { -readonly [Name in keyof Life]: Life[Name] };
 
 /** Remembers each peer's last known start and count of changes. Saved with the membership. */
@@ -112,9 +113,9 @@ export class PeerLives {
   private readonly lives = new Map<NodeId, KeptLife>();
   /** What was known of each peer before its last start, for {@link toTell}. Only in memory. */
   private readonly earlier = new Map<NodeId, Life>();
-  /** True if this node has yet to save a peer's restart or higher incarnation. It saves at once. */
+  /** True if a peer's new start or higher incarnation is in no save yet. A save is due at once. */
   isChanged = false;
-  /** True if a peer's higher count of disk changes is unsaved. It can wait for a periodic save. */
+  /** True if a peer's higher count of disk changes is in no save yet. That save is not urgent. */
   isBehind = false;
 
   constructor(private readonly out: Guarding, remembered: readonly PeerLife[] = []) {
