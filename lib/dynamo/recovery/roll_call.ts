@@ -19,9 +19,9 @@ import { assert } from "../util/assert.ts";
 /**
  * The states of a roll call.
  *
- * - `idle`: the node has had no reason to ask yet: its disk is new, or it waits for a restore.
+ * - `idle`: the node has had no reason to ask yet, for example on a new disk or during a restore.
  * - `blocking`: answers are missing, and clients wait for them, at most until the time `until`.
- * - `open`: answers are missing, but clients do not wait for them.
+ * - `open`: clients do not wait, but answers are missing or the node is out of service.
  * - `closed`: all peers have answered. A peer that joins later does not open the roll call again,
  *   but the start of a refill does.
  */
@@ -38,7 +38,7 @@ export class RollCall {
    * its inquiry instead (`disk_age.ts`).
    */
   private readonly heard = new Set<NodeId>();
-  /** True once any node, even a former member, has answered the roll call about this disk. */
+  /** True once an answer about this disk has been accepted, even from a node that has left. */
   private hasAnyAnswer = false;
 
   get state(): State["name"] {
@@ -63,14 +63,14 @@ export class RollCall {
 
   /**
    * Makes clients wait, at most until `until`, for the peers' answers about this node's disk. Only
-   * a node's start calls this.
+   * a node's start and the end of a restore from snapshots call this.
    */
   block(until: Micros): void {
     assert(this.state === "open", "clients wait only for an open roll call");
     this.current = { name: "blocking", until };
   }
 
-  /** Ends the clients' wait, although some peers have yet to answer about this node's disk. */
+  /** Ends the clients' wait for the peers' answers about this disk. The roll call stays open. */
   unblock(): void {
     assert(this.state === "blocking", "only a wait that has begun ends");
     this.current = { name: "open" };

@@ -5,9 +5,10 @@
  *
  * Each restore begins a *timeline*, named by the restore's era (`restore.ts`). Before the first
  * restore, the timeline is 0. `Outbox` adds the timeline to every request, and to the replies that
- * begin an exchange of views. A node learns nothing from an earlier timeline. A node that hears of
- * a later timeline abandons its disk, unless the disk is empty or still waits for a restore. A node
- * on an empty disk adopts the timeline from the answer to a boot check.
+ * begin an exchange of views. Except in the restore's own calls, a node learns nothing from an
+ * earlier timeline. A node that hears of a restore that it has missed abandons its disk, unless the
+ * disk is empty or still waits for a restore. A node on an empty disk adopts the timeline from the
+ * answer to a boot check.
  */
 import { partOfId } from "../membership/membership_difference.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -27,6 +28,7 @@ export class Timelines {
   /**
    * Checks that a peer and this node are on the same side of every restore, and returns true if the
    * peer's request may be served as usual. Otherwise this method has already answered the request.
+   * A `restore.check` always passes, because the restore itself needs that call.
    */
   admit(id: number, from: NodeId, request: PeerRequest): boolean {
     const { membership, out, recovery, removal, self } = this.node;
@@ -45,7 +47,10 @@ export class Timelines {
     return false;
   }
 
-  /** Filters a reply if a restore separates the peer from this node. Returns null to ignore it. */
+  /**
+   * Filters a reply to gossip or to a check of this node's disk, if a restore from snapshots
+   * separates the peer from this node. Returns null if the reply must be ignored.
+   */
   screen(from: NodeId, reply: PeerReply): PeerReply | null {
     if (!namesTimeline(reply)) return reply;
     const { membership, recovery, self } = this.node;
@@ -60,7 +65,7 @@ export class Timelines {
     // This node must learn nothing from a peer that has missed a restore. But dropping the peer's
     // answer could cause a deadlock: this node would wait for that answer, and the peer would wait
     // for an owner with a complete disk before it sets its disk aside. So the answer is replaced
-    // with that of an empty disk, which the peer is about to get.
+    // with that of an empty disk, which the peer normally gets next.
     return {
       status: "boot",
       remembered: null,

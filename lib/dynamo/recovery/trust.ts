@@ -23,7 +23,8 @@ import { isLater } from "./lives.ts";
  * - `blank`: the disk has not learned the cluster's era yet, so its era 0 means "unknown". The age
  *   becomes `new` when the node learns an era, when a member that is not blank answers a boot
  *   check, or when an operator accepts a loss.
- * - `new`: the disk has learned the era, and was blank or had no records when the node started.
+ * - `new`: the disk has learned the era, but does not count as used: for example, it was blank when
+ *   the node started, or was found to have no records.
  * - `used`: the disk has its era from an earlier start. Only a used disk is suspected for its era.
  */
 export type Age = "first" | "blank" | "new" | "used";
@@ -33,13 +34,13 @@ export type Age = "first" | "blank" | "new" | "used";
  *
  * - `unconfirmed`: no peer has answered the roll call, which asks all peers about the disk.
  * - `alone`: the clients' wait for the roll call has ended without any answer.
- * - `answered`: a peer has sent the membership, but no answer so far remembers this disk.
+ * - `answered`: a peer has answered, but no answer so far remembers this disk.
  * - `remembered`: a peer remembers this disk, and the other peers still have time to object.
  *   Without gossip, or after a migration of the store, any member's answer counts as remembering.
  */
 const CHECKING = ["unconfirmed", "alone", "answered", "remembered"] as const;
 /**
- * The states of a disk that is known not to be its node's latest: a replacement or a backup.
+ * The states of a disk that counts as a replacement or a backup, and so must copy its data again.
  *
  * - `replaced`: the node waits for the membership, to learn which ranges it owns.
  * - `registering`: the node copies, and waits to hear from the other owners (`registration.ts`).
@@ -50,7 +51,7 @@ const FILLING = ["replaced", "registering", "refilling"] as const;
 interface Refill<Name> {
   readonly state: Name;
   readonly cause: RecoveryCause;
-  /** What was last known of the disk that this one replaces; null if no disk counts as missing. */
+  /** What was last known of the replaced disk. If null, that disk is not reported as missing. */
   readonly replaced: Life | null;
 }
 
@@ -60,7 +61,7 @@ type Serving =
   | Filling
   /**
    * The states after a replaced or rolled-back disk has copied every range again. In `refilled`,
-   * the end of that refill is also durable, and the membership names this directory. In both
+   * the end of that refill is also durable, and a member's entry names this directory. In both
    * states, a report of another disk starts no further refill, unless the disk's age is `first`.
    */
   | Refill<"copied" | "refilled">;
@@ -76,7 +77,7 @@ type Serving =
 interface Out {
   readonly state: "restoring" | "suspect" | "abandoned" | "outdated";
   readonly reason: string;
-  /** The state that the node returns to when a restore ends or its disk is no longer suspect. */
+  /** The state that the node enters when a restore ends or its suspect disk proves harmless. */
   readonly earlier: Serving;
 }
 
@@ -218,13 +219,14 @@ export function isFilling(state: Serving | Out): state is Filling {
 
 /**
  * True unless the node still waits for a peer's view of the membership. Until that view arrives,
- * the node's own view may list ranges that the node gave away while it ran on another disk.
+ * the node's own view may list ranges that the node gave away while it ran on another disk. A
+ * restarted node that no peer answers in time (`alone`) stops waiting, and uses its own view.
  */
 export function knowsItsRanges({ state }: Serving): boolean {
   return state !== "unconfirmed" && state !== "replaced";
 }
 
-/** True if the disk counts for reads, except in ranges still to copy (`Holdings.isFilling`). */
+/** True if the disk counts for reads, except in ranges to copy first (`Holdings.isFilling`). */
 export function isTrusted(state: Serving): boolean {
   return state.state === "confirmed" || ("cause" in state && state.state !== "replaced");
 }

@@ -72,7 +72,7 @@ export class AntiEntropy {
     node.deadlines.add(at, { kind: "anti-entropy" });
   }
 
-  /** Rereads the next owned range to find damage, unless the scrub is paused or the disk busy. */
+  /** May reread the next owned range to find damage, but not in a pause or on a busy disk. */
   onScrubTick(): void {
     const { node } = this;
     if (!this.paused && !node.disk.isBusy(node.out.now)) node.trees.scrub(node.out);
@@ -207,8 +207,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Begins an exchange with a peer that has come back up, without waiting for the next tick. After
-   * a network partition, several peers may be back at the same time.
+   * May begin an exchange with a peer that has come back up, without waiting for the next tick.
+   * After a network partition, several peers may be back at the same time.
    */
   private visitReturned(): void {
     const peer = this.isTime() ? this.turns.returned() : undefined;
@@ -236,6 +236,7 @@ export class AntiEntropy {
   /**
    * Begins the repairs of the keys that differ, at most `antiEntropyKeysMax` at a time. When all
    * repairs have ended, takes the exchange's next step. Does nothing while keys are being listed.
+   * Ends the exchange instead if the range boundaries have changed.
    */
   private proceed(conversation: Conversation, exchange: Exchange): void {
     if (exchange.listing !== null) return;

@@ -3,7 +3,8 @@
  * `Exchange` decides what to ask next, and `AntiEntropy` sends the requests. Each step narrows down
  * the differences:
  *
- * 1. Compare the roots of all shared ranges. If there are many ranges, compare groups first.
+ * 1. Compare the roots of all shared ranges, or of the one that an operator has named. If there are
+ *    many ranges, compare groups first.
  * 2. For each range that differs, descend its tree level by level, wherever hashes differ.
  * 3. List the keys and digests of the differing leaves, on both sides.
  * 4. Repair the keys whose digests differ, or that only one side has.
@@ -45,14 +46,14 @@ export class Exchange {
   ranges: number[] = [];
   rangesDiffering = 0;
   keysRepaired = 0;
-  /** The number of failed repairs, plus the ranges for which one side had no tree to compare. */
+  /** Counts failed repairs, and comparisons that were skipped because one side lacked the tree. */
   keysFailed = 0;
   /** Keys that wait for their repair. `atPeer` is true if the peer has listed the key. */
   readonly toRepair: { readonly key: string; readonly atPeer: boolean }[] = [];
   /** The number of key repairs that have begun and not ended. */
   repairing = 0;
   listing: Listing | null = null;
-  /** The ranges under each combined Merkle root, by group. Set only until those are compared. */
+  /** The ranges under each combined Merkle root, by group, until those roots are compared. */
   private groups: ReadonlyMap<number, readonly number[]> | null = null;
   /** The ranges of each group whose combined root differs. Their own roots are yet to be sent. */
   private toCompare: (readonly number[])[] = [];
@@ -181,8 +182,9 @@ export class Exchange {
   }
 
   /**
-   * Returns and clears the leaves whose hashes differed although all their keys were equal. One of
-   * the two trees may be wrong, so the caller has these leaves read from its disk again.
+   * Returns and clears the group of leaves that was listed last, if their hashes differed although
+   * all their keys were equal. One of the two trees may be wrong, so the caller has these leaves
+   * read from its disk again.
    */
   takeFruitless(): readonly number[] {
     const leaves = this.fruitless;

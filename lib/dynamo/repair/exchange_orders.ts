@@ -2,7 +2,8 @@
  * Queues *orders*: an operator's requests to run or pause anti-entropy. An order to run it begins
  * one exchange with each peer that shares a requested range, and is answered after the last
  * exchange. A node runs one exchange of its own at a time, so an order may have to wait. Peers that
- * are down are skipped, and reported as unreachable.
+ * are believed down are skipped, and reported as unreachable. A pause takes effect at once, but its
+ * answer waits in the queue.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { AntiEntropyState, ExchangeOrder, ExchangeReport } from "../types/admin.ts";
@@ -17,7 +18,7 @@ interface Order {
   readonly request: number;
   /** The ranges to compare, or null for all ranges that this node shares with each peer. */
   readonly ranges: readonly number[] | null;
-  /** The peers with which this node has not yet begun to compare trees. */
+  /** The peers with which a comparison of trees has yet to begin for this operator's request. */
   readonly peers: NodeId[];
   readonly exchanges: ExchangeReport[];
   readonly unreachable: NodeId[];
