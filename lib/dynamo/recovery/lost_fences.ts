@@ -22,7 +22,8 @@ export class LostFences {
   /**
    * What has become of this node's fences (its promises to stop serving a range) since its start.
    *
-   * - `kept`: no loss of fences is known.
+   * - `kept`: the disk is not known to be replaced or rolled back, or the node has yet to learn the
+   *   membership and act on that.
    * - `not-needed`: the disk was replaced or rolled back, but no move is known to have been
    *   planned.
    * - `set`: the disk was replaced or rolled back, and the node has fenced its ranges again.
@@ -32,8 +33,8 @@ export class LostFences {
   constructor(private readonly node: NodeContext) {}
 
   /**
-   * Stops serving each owned range until its next epoch, if a move was ever planned: the lost disk
-   * may have held a promise to do so. Call this once the membership is known.
+   * Stops serving each owned range until its next epoch, if a move may ever have been planned: the
+   * lost disk may have held a promise to stop. Call this once the membership is known.
    */
   setAgain(): void {
     const { membership, ring, self } = this.node;
@@ -63,7 +64,10 @@ export class LostFences {
     }
   }
 
-  /** True if version `epoch` of a range's owners was certainly written after this node's start. */
+  /**
+   * True if version `epoch` of a range's owners was certainly written after this node's start.
+   * Valid only at the moment when this node first hears of that version.
+   */
   private isNew(epoch: number, registerWriter: NodeId): boolean {
     const { membership, recovery, self } = this.node;
     if (registerWriter !== self) return recovery.rollCall.hasHeard(registerWriter);

@@ -2,8 +2,8 @@
  * Interprets the stores of releases up to 0.3.0, which lack some of the fields that recovery uses.
  *
  * A downgrade needs no code here. Those releases read `condition`, `neverComplete` and `blank` as
- * this release writes them, and ignore the other fields. Their nodes report no missing disks, so
- * doubts arise only between upgraded nodes.
+ * this release writes them, if at all, and ignore the newer fields. Their nodes report no missing
+ * disks, so doubts arise only between upgraded nodes.
  */
 import { type Boot, SETTLED } from "../types/boot.ts";
 
@@ -30,7 +30,7 @@ export function isUnregistered({ refilled }: OlderFields): boolean {
   return refilled === true;
 }
 
-/** True if the disk was last used by an older release, whose starts no peer remembers. */
+/** True if the disk was just migrated from store format 1, so no peer remembers its starts. */
 export function isUnremembered({ migrated }: OlderFields): boolean {
   return migrated === true;
 }

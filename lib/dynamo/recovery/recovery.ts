@@ -47,7 +47,10 @@ export class Recovery {
   readonly holdings: Holdings;
   readonly doubts: Doubts;
   readonly rollCall = new RollCall();
-  /** The peers known to have stored this node's membership entry with its latest `epochsFrom`. */
+  /**
+   * The peers known to have stored this node's membership entry with its `epochsFrom`. The set is
+   * emptied when this node raises that value itself, but not when it learns of a higher one.
+   */
   readonly entryHolders = new Set<NodeId>();
   /**
    * The time from which this node keeps the era (the counter for reaping tombstones) from advancing
@@ -236,7 +239,8 @@ export class Recovery {
     const { self: id, dataId } = this.boot;
     const serving = servingOf(this.current);
     const copy = this.holdings.copies.get(start);
-    // An owner that has left still has its disk, so that disk does not count as missing.
+    // An owner that has left still has its disk, so that disk does not count as missing, unless the
+    // membership names another directory for that node.
     const removed = (copy?.removed ?? []).filter((disk) =>
       this.membership.isGone(disk.id) ||
       this.membership.entry(disk.id)?.member.dataId !== disk.dataId
@@ -254,10 +258,10 @@ export class Recovery {
   }
 
   /**
-   * True if the node was admitted to the cluster with this disk and has no range to refill, so that
-   * its earlier disk need not be saved as missing. This happens to a founding member that has left
-   * or was removed, and starts on an empty disk. At first that node knows only the initial
-   * configuration, which names its old directory, so it concludes that its disk was replaced.
+   * True if the node takes its disk for a replacement, but was admitted to the cluster with this
+   * disk and has no range to refill. Its earlier disk then need not be saved as missing. This
+   * happens to a founding member that has left or was removed, and starts on an empty disk. At
+   * first that node knows only the initial configuration, which names its old directory.
    */
   private get isAdmittedAnew(): boolean {
     const { boot: { self, dataId }, holdings, membership } = this;
@@ -272,9 +276,9 @@ export class Recovery {
     const serving = servingOf(this.current);
     const replaced = isFilling(serving) && !this.isAdmittedAnew ? serving.replaced : null;
     return {
-      // A founding member's first disk saves no list of incomplete ranges while it lacks nothing.
-      // The absence of that list (`neverComplete`) tells the next start that only the configuration
-      // vouches for the disk (`isCalledFirst`).
+      // In its first run, a founding member's first disk saves no list of incomplete ranges while
+      // it lacks nothing. Until the disk is saved as settled, the absence of that list tells the
+      // next start that only the configuration vouches for the disk (`isCalledFirst`).
       ...(age === "first" && holdings.isAllComplete && holdings.copies.size === 0
         ? {}
         : holdings.document()),
@@ -289,9 +293,10 @@ export class Recovery {
 }
 
 /**
- * True if this seems to be a founder's first disk: the disk has saved nothing about its own
- * completeness, and neither the initial configuration nor the membership names another directory.
- * So a configuration that names no directories, such as one written by hand, matches any disk.
+ * True if this seems to be a founder's first disk: the disk has saved neither that it is settled
+ * (needs no refill) nor a list of incomplete ranges, and neither the initial configuration nor the
+ * membership names another directory. So a configuration that names no directories, such as one
+ * written by hand, matches any disk.
  */
 function isCalledFirst(boot: Found, { members }: InitialClusterConfig, known: Membership): boolean {
   const { self, dataId, membership: stored } = boot;

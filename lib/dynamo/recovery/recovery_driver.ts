@@ -219,8 +219,8 @@ export class RecoveryDriver {
     this.checks.noteLife(peer, answer.life, answer.lifeStatus);
     const remembers = answer.remembered !== null && this.evidence.assess(answer.remembered);
     // A restarted node normally waits for a peer that remembers its disk. Without gossip, few peers
-    // do, and after a migration from an older release none does. Waiting could then block reads for
-    // long, so in both cases any member's answer is enough.
+    // may do so, and after a migration from store format 1 none does. Waiting could then block
+    // reads for long, so in both cases any member's answer is enough.
     const isEnough = isMember && (config.gossipIntervalMs === 0 || isUnremembered(boot));
     this.on({ kind: remembers || isEnough ? "remembered" : "answered" });
     this.learnDoubts(peer, answer.doubts);
@@ -292,7 +292,8 @@ export class RecoveryDriver {
   // Advancing the state machine -------------------------------------------------------------------
 
   /**
-   * Offers the state machine each event whose condition holds, in the order of recovery's steps.
+   * Offers the state machine each event whose condition holds, in the order of recovery's steps,
+   * and begins the copies and saves that are due. Stops early while the node refuses all requests.
    */
   private advance(): void {
     const { node, disk } = this;
@@ -318,7 +319,7 @@ export class RecoveryDriver {
       disk.save({ condition: SETTLED });
     }
     // Save that the disk's data has been copied back before putting its directory's id into the
-    // membership. Once the id is there, a restart can no longer see that the disk was replaced.
+    // membership. Once the id is there, the membership no longer shows that the disk was replaced.
     if (disk.isDurablySettled && isTrusted(servingOf(recovery.trust))) {
       registerDirectory(node);
       if (isRegistered(node)) this.on({ kind: "saved" });
@@ -328,8 +329,9 @@ export class RecoveryDriver {
   }
 
   /**
-   * Closes the roll call, which asks every peer about this node's disk, once all have answered.
-   * Until then, ends the clients' wait for the roll call when `hasBlockedEnough` is true.
+   * Closes the roll call, which asks every peer about this node's disk, once all have answered,
+   * unless the node refuses all requests. Otherwise ends the clients' wait for the roll call when
+   * `hasBlockedEnough` is true.
    */
   private advanceRollCall(): void {
     const { out, peers, removal, recovery: { rollCall } } = this.node;
@@ -348,7 +350,7 @@ export class RecoveryDriver {
   /**
    * True if clients wait for peers to check this node's disk, and should not wait any longer. The
    * wait ends when `patienceMs` is over, when the node refuses all requests anyway, or when one
-   * peer remembers the disk and no boot check is in flight.
+   * peer has vouched for the disk, none has objected, and no boot check is in flight.
    */
   private get hasBlockedEnough(): boolean {
     const { out, removal, recovery: { rollCall: { blocksUntil }, trust } } = this.node;

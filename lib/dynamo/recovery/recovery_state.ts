@@ -12,7 +12,9 @@ import { servingOf } from "./trust.ts";
  * - The disk is not listed as missing in an open doubt about lost writes.
  * - After a refill, the node has no range that it has stopped serving, or ranges are moving anyway.
  *
- * A settled node may still be copying ranges after a removal, or copying a lost range.
+ * A settled node may still be copying ranges after a removal, or copying a lost range. A node that
+ * waits for a restore from snapshots is `unconfirmed`. A node that serves nothing because its disk
+ * seems outdated or has missed a restore is judged by its earlier state, and so may be `settled`.
  */
 export function recoveryStateOf(
   node: NodeContext,

@@ -40,8 +40,8 @@ export function unawareOf(node: NodeContext): NodeId[] {
 }
 
 /**
- * Returns this node's membership entry as it is saved and sent to peers; undefined if the entry has
- * not changed since the initial configuration.
+ * Returns this node's membership entry as it is saved and sent to peers; undefined if no entry is
+ * saved, for example because the entry has not changed since the initial configuration.
  */
 function durableEntryOf({ registry, self }: NodeContext): MemberEntry | undefined {
   return registry.durable.state.members.find(({ member: { id } }) => id === self);

@@ -13,9 +13,9 @@
  * 3. *Serve.* When every snapshot has stored that era, or a member already serves with it, the node
  *    refills its ranges as on any rolled-back disk. But its disk does not count as missing.
  *
- * The wait in step 3 makes it safe to leave `--restored` set. Once any member serves, every disk of
- * the backup has the restore's era. So a disk that later starts with the name but without the era
- * is a snapshot that was put back a second time, and is rejected as outdated.
+ * The wait in step 3 makes it safe to leave `--restored` set. Once any member serves, every
+ * snapshot that took part has the restore's era. So a snapshot that later starts with the name but
+ * without the era was left out or was put back a second time, and is rejected as outdated.
  *
  * A node on an empty disk takes no era. It waits until a member serves, and then refills as usual.
  */
@@ -62,14 +62,15 @@ interface Driver {
 
 export class Restore {
   /**
-   * The name of the last restore that a member has asked this node to join, although this node was
-   * not started with that name; null if there was none.
+   * The name of the last restore that this node refused to join when a member asked, usually
+   * because the node was not started with that name; null if there was none. A restore that this
+   * disk has already stored does not count.
    */
   missed: string | null = null;
-  /** The members whose last answer came from a disk with a different history of restores. */
+  /** The members whose last check showed that another restore separates them from this disk. */
   readonly otherSide = new Set<NodeId>();
   private readonly asked = new Set<NodeId>();
-  /** The last answer of each member that takes part in the restore. */
+  /** The answer of each member whose last check showed that it takes part in the restore. */
   private readonly answers = new Map<NodeId, RestoreAnswer>();
 
   constructor(private readonly node: NodeContext, private readonly driver: Driver) {}
@@ -80,7 +81,7 @@ export class Restore {
 
   /**
    * Sends a `restore.check` to each peer that has none in flight. The check carries this node's
-   * membership entry, because the peers' snapshots may lack this node's address.
+   * saved membership entry, if any, because the peers' snapshots may lack this node's address.
    */
   poll(name: string): void {
     const { calls, conversations, out, peers, registry, self } = this.node;
@@ -176,9 +177,9 @@ export class Restore {
     const serving = [...this.answers.values()].find(({ stage }) => stage === "serves");
     if (serving !== undefined) return this.end(timelineOf(serving.state));
     const answers = peers.flatMap((peer) => this.answers.get(peer) ?? []);
-    // All views of the membership must be equal before a node commits to the restore. Then all
-    // nodes wait for the same members, and no node still accepts answers from a member that another
-    // has removed.
+    // All views of the membership, except those of empty disks, must be equal before a node commits
+    // to the restore. Then all nodes wait for the same members, and no node still accepts answers
+    // from a member that another has removed.
     const agreeing = answers.filter(({ askedWith, stage, digest }) =>
       askedWith === membership.version && (stage === "empty" || digest === membership.digest)
     );
