@@ -10,6 +10,7 @@
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { isInGroup } from "../../lib/faults/fault_traits.ts";
+import type { BackupFault } from "../../lib/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { DiskCopy, emptyDirectory } from "../launcher/disk_copy.ts";
 import { LaunchError, type NodeProcess, type RunningCluster } from "../launcher/launcher.ts";
@@ -97,7 +98,7 @@ export class FaultApplier {
    * is stopped for the copy and started again, so the copy is consistent, and its peers can tell
    * that it is from an earlier start. Throws like {@link set}.
    */
-  backUp(fault: Extract<NodeFault, { kind: "restore" }>): Promise<void> {
+  backUp(fault: Extract<NodeFault, Pick<BackupFault, "kind">>): Promise<void> {
     const changeDisk = (directory: string) => {
       const backup = new DiskCopy(directory, `backup${++this.backupsTaken}`);
       this.backups.set(fault, backup);

@@ -3,7 +3,7 @@ import type { RingMember } from "../../lib/dynamo/ring/ring_state.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import type { FaultWith } from "../../lib/faults/fault_table.ts";
-import { isMembershipFault } from "../../lib/faults/fault_traits.ts";
+import { isDestroying, isMembershipFault } from "../../lib/faults/fault_traits.ts";
 import {
   endOf,
   type Fault,
@@ -17,6 +17,9 @@ import { FaultApplier } from "./fault_applier.ts";
 import { linksIn, type ProcessFault } from "./fault_request.ts";
 import { type ActKind, ScenarioOrders } from "./membership_orders.ts";
 import { type Recurrence, recurrencesOf, singleFaults } from "../../lib/faults/recurrence.ts";
+
+/** A fault that real processes can run. `support.ts` removes the others from a scenario. */
+type LiveFault = FaultWith<{ simulatorOnly: null }>;
 
 export interface Wipe {
   readonly node: NodeId;
@@ -49,7 +52,7 @@ export class ScenarioFaults {
   /** A description of each process that crashed without a fault killing it. */
   readonly crashes: string[] = [];
   private readonly applier: FaultApplier;
-  private readonly active = new Set<Fault>();
+  private readonly active = new Set<LiveFault>();
   private timers: ReturnType<typeof setTimeout>[] = [];
   private readonly failed = Promise.withResolvers<never>();
   /**
@@ -106,7 +109,7 @@ export class ScenarioFaults {
   begin(): void {
     this.apply();
     const { scenario } = this.options;
-    for (const fault of singleFaults(scenario)) this.schedule(fault);
+    for (const fault of singleFaults(scenario)) this.schedule(fault as LiveFault);
     for (const recurrence of recurrencesOf(scenario)) this.recur(recurrence, 0);
   }
 
@@ -118,12 +121,12 @@ export class ScenarioFaults {
 
   private recur(recurrence: Recurrence, index: number): void {
     const fault = recurrence.occurrence(index);
-    this.schedule(fault);
+    this.schedule(fault as LiveFault);
     this.at(fault.atMs, () => this.recur(recurrence, index + 1));
   }
 
-  private schedule(fault: Fault): void {
-    if (fault.kind === "restore") {
+  private schedule(fault: LiveFault): void {
+    if ("agoMs" in fault) {
       this.at(fault.atMs - fault.agoMs, () => this.applier.backUp(fault).catch(this.failed.reject));
     }
     this.at(fault.atMs, () => this.start(fault));
@@ -152,7 +155,7 @@ export class ScenarioFaults {
     this.unsubscribe();
   }
 
-  private start(fault: Fault): void {
+  private start(fault: LiveFault): void {
     const { onFault, acceptLoss } = this.options;
     this.injected[fault.kind] = (this.injected[fault.kind] ?? 0) + 1;
     onFault(fault, true);
@@ -163,16 +166,27 @@ export class ScenarioFaults {
     else this.activate(fault);
   }
 
-  private activate(fault: Fault): void {
+  private activate(fault: Exclude<LiveFault, MembershipFault>): void {
     // A destroyed node is not rolled back to its backup, but keeps its empty disk.
-    if (fault.kind === "restore" && this.isGone(fault.node)) return;
+    if ("agoMs" in fault && this.isGone(fault.node)) return;
     this.active.add(fault);
     const applied = this.apply();
-    if (fault.kind === "wipe") this.noteWipe(fault.node);
-    if (fault.kind === "restore") {
-      // The loss is recorded only once the rollback is applied, as a node that is still starting
-      // after its backup takes writes until then.
-      applied.then(() => this.noteWipe(fault.node, fault.atMs - fault.agoMs));
+    if (isDestroying(fault)) {
+      switch (fault.kind) {
+        case "wipe":
+          this.noteWipe(fault.node);
+          break;
+        case "restore":
+          // The loss is recorded only once the rollback is applied, as a node that is still
+          // starting after its backup takes writes until then.
+          applied.then(() => this.noteWipe(fault.node, fault.atMs - fault.agoMs));
+          break;
+        case "unmount":
+          // The empty directory is lost when the fault ends, so `end` records the loss.
+          break;
+        default:
+          fault satisfies never;
+      }
     }
     if (endOf(fault) === fault.atMs) this.end(fault);
   }
@@ -181,7 +195,7 @@ export class ScenarioFaults {
     this.wipes.push({ node, at: this.options.nowUs(), since: sinceMs * 1_000 });
   }
 
-  private change(fault: MembershipFault): void {
+  private change(fault: Extract<LiveFault, MembershipFault>): void {
     const { kind, node } = fault;
     switch (kind) {
       case "join":
@@ -201,7 +215,7 @@ export class ScenarioFaults {
         this.orders.request({ kind, node, member: this.memberOf(fault.by) });
         break;
       default:
-        kind satisfies FaultWith<{ simulatorOnly: string }>["kind"];
+        kind satisfies never;
     }
   }
 
@@ -240,7 +254,7 @@ export class ScenarioFaults {
     if (this.isGone(node) && !this.orders.isBeingRemoved(node)) this.run(node);
   }
 
-  private end(fault: Fault): void {
+  private end(fault: LiveFault): void {
     if (!this.active.delete(fault)) return;
     this.options.onFault(fault, false);
     if (fault.kind === "unmount") this.noteWipe(fault.node, fault.atMs);
@@ -260,7 +274,7 @@ export class ScenarioFaults {
    * rejects: an error goes to `failure`.
    */
   private apply(...instant: ProcessFault[]): Promise<void> {
-    // The cast is safe, as `support.ts` has removed the faults that real processes do not support.
+    // The cast is safe, as changes of the membership never become active faults.
     const faults = [...this.active, ...this.absent.values(), ...instant] as ProcessFault[];
     this.options.clientLinks.set(linksIn(faults));
     return this.applier.set(faults).catch(this.failed.reject);

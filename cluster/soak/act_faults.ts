@@ -3,16 +3,24 @@
  * the `FaultApplier`.
  */
 import { type FaultName, kindsNamed } from "../../lib/faults/fault_aliases.ts";
+import type { FaultWith } from "../../lib/faults/fault_table.ts";
+import type { BackupFault } from "../../lib/faults/faults.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { drawFault, plainDice } from "../../lib/simulation/scenario/swarm_faults.ts";
 import type { ProcessFault } from "../faults/fault_request.ts";
+
+/**
+ * An act that consists only of faults that are applied, and later lifted. `Nemesis` needs steps of
+ * its own for a change of the membership, and for a fault that needs a backup.
+ */
+type PlainAct = Exclude<FaultName, (FaultWith<{ group: "membership" }> | BackupFault)["kind"]>;
 
 /**
  * Returns the faults that make up an act, and the nodes to name in its log line. An act on one node
  * hits `node`. `ids` lists all nodes in random order.
  */
 export function faultsOfAct(
-  act: FaultName,
+  act: PlainAct,
   node: string,
   ids: readonly string[],
   random: SeededRandom,

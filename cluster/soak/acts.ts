@@ -68,8 +68,10 @@ export const DESTROYING: readonly (Act | FaultKind)[] = [
   "unmounted",
 ];
 
-/** The acts that add a new node to the cluster. */
-export const JOINING: readonly Act[] = ["join", "remove", "replace"];
+/** The acts that change the members, and so move data. */
+export const MOVING: readonly (Act | FaultKind)[] = kindsWith(({ group }) =>
+  group === "membership"
+);
 
 export function isOperatorAct(act: Act): act is OperatorAct {
   return act in ABOUT_OPERATOR_ACTS || needsPeers(act);

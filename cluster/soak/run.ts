@@ -28,7 +28,7 @@ import {
   DESTROYING,
   type FaultAct,
   isOperatorAct,
-  JOINING,
+  MOVING,
   needsPeers,
   type OperatorAct,
 } from "./acts.ts";
@@ -242,7 +242,7 @@ class Soak {
         onDisturbed: (nodes) => suspicions.disturb(nodes),
       });
       const untilMoved = async () => {
-        if (!acts.some((act) => JOINING.includes(act))) return null;
+        if (!acts.some((act) => MOVING.includes(act))) return null;
         const never = new AbortController().signal;
         const isDecided = () => nemesis.areDecommissionsDone;
         const { settled, tookMs } = await untilSettled(view, isDecided, settleMs, never);

@@ -22,7 +22,7 @@ interface FaultTraits {
   /** True if every fault of this kind may destroy a node's copies. See also `mayDestroy`. */
   readonly destroys: boolean;
   /**
-   * What others notice of the fault. Null if it is none of these:
+   * What others notice most of the fault. Null if it is none of these:
    *
    * - `cut`: the nodes are split into sides, and calls between the sides may get no answer.
    * - `no-answer`: calls wait until the fault ends. Here and for a `cut`, the workbench advises
@@ -31,8 +31,6 @@ interface FaultTraits {
    * - `no-room`: the node's disk refuses every new key.
    */
   readonly symptom: "cut" | "no-answer" | "queue" | "no-room" | null;
-  /** True if a fault of this kind may have `everyMs`. */
-  readonly mayRecur: boolean;
   /** Why real processes cannot run the fault, as users are told it. Null if they can. */
   readonly simulatorOnly: string | null;
   /** Who draws the kind at random. `on-request` means only when the user names the kind. */
@@ -44,7 +42,7 @@ interface FaultTraits {
     readonly scattered: "default" | "churn" | "on-request";
     /**
      * The `fuzz` that tests a user's program. A new `default` changes what the seeds of every
-     * user's tests draw. A `default` kind must destroy no copy and change no member.
+     * user's tests draw.
      */
     readonly ownCode: "default" | "on-request" | "never";
   };
@@ -53,7 +51,7 @@ interface FaultTraits {
     /**
      * Which checkers judge a run that has the fault. With `calm`, `always-writeable` and
      * `calm-suspicions` do. With `obstacle`, only `always-writeable` does, and with `excused`
-     * neither. `always_writeable.ts` must know which nodes a fault that is not `excused` holds up.
+     * neither. The fuzzer's calm runs draw only kinds that are not `excused`.
      */
     readonly writeable: "calm" | "obstacle" | "excused";
     /**
@@ -66,9 +64,14 @@ interface FaultTraits {
   };
 }
 
+/** Users who name no kinds are promised faults that destroy no copy and change no member. */
+type HarmlessByDefault =
+  | { readonly drawn: { readonly ownCode: "on-request" | "never" } }
+  | { readonly destroys: false; readonly group: Exclude<FaultTraits["group"], "membership"> };
+
 /** The traits that all link faults share. A real node applies them with the simulator's rules. */
-const LINK = { group: "link", destroys: false, mayRecur: true, simulatorOnly: null } as const;
-const MEMBERSHIP = { group: "membership", symptom: null, mayRecur: false } as const;
+const LINK = { group: "link", destroys: false, simulatorOnly: null } as const;
+const MEMBERSHIP = { group: "membership", symptom: null } as const;
 const ONE_CLOCK = "processes of one machine share its clock";
 
 const LINK_FAULTS = {
@@ -142,9 +145,9 @@ const LINK_FAULTS = {
     drawn: { scattered: "default", ownCode: "default" },
     checks: { writeable: "excused", excusesSilence: true, excusesSlowRefill: true },
   },
-} as const satisfies Record<LinkFault["kind"], FaultTraits>;
+} as const satisfies Record<LinkFault["kind"], FaultTraits & typeof LINK>;
 
-/** Seeds draw kinds in the order of this table, so a new kind goes at its end. */
+/** Seeds draw kinds in the order of this table, so reordering it changes what they draw. */
 export const FAULTS = {
   ...LINK_FAULTS,
   "crash": {
@@ -152,7 +155,6 @@ export const FAULTS = {
     group: "outage",
     destroys: false,
     symptom: null,
-    mayRecur: true,
     simulatorOnly: null,
     drawn: { scattered: "default", ownCode: "default" },
     checks: { writeable: "calm", excusesSilence: true, excusesSlowRefill: true },
@@ -162,7 +164,6 @@ export const FAULTS = {
     group: "outage",
     destroys: false,
     symptom: null,
-    mayRecur: true,
     simulatorOnly: null,
     drawn: { scattered: "default", ownCode: "default" },
     checks: { writeable: "calm", excusesSilence: true, excusesSlowRefill: true },
@@ -172,7 +173,6 @@ export const FAULTS = {
     group: "outage",
     destroys: false,
     symptom: null,
-    mayRecur: true,
     simulatorOnly: null,
     drawn: { scattered: "default", ownCode: "default" },
     checks: { writeable: "calm", excusesSilence: true, excusesSlowRefill: true },
@@ -182,7 +182,6 @@ export const FAULTS = {
     group: "other",
     destroys: false,
     symptom: "no-answer",
-    mayRecur: true,
     simulatorOnly: null,
     drawn: { scattered: "default", ownCode: "default" },
     checks: { writeable: "obstacle", excusesSilence: true, excusesSlowRefill: true },
@@ -192,7 +191,6 @@ export const FAULTS = {
     group: "health",
     destroys: false,
     symptom: "queue",
-    mayRecur: true,
     simulatorOnly: "a node has no setting that makes each of its steps take longer",
     drawn: { scattered: "default", ownCode: "default" },
     checks: { writeable: "excused", excusesSilence: true, excusesSlowRefill: true },
@@ -202,7 +200,6 @@ export const FAULTS = {
     group: "outage",
     destroys: true,
     symptom: null,
-    mayRecur: true,
     simulatorOnly: null,
     drawn: { scattered: "churn", ownCode: "on-request" },
     checks: { writeable: "calm", excusesSilence: true, excusesSlowRefill: true },
@@ -212,7 +209,6 @@ export const FAULTS = {
     group: "outage",
     destroys: true,
     symptom: null,
-    mayRecur: false,
     simulatorOnly: null,
     drawn: { scattered: "churn", ownCode: "never" },
     checks: { writeable: "excused", excusesSilence: true, excusesSlowRefill: true },
@@ -222,7 +218,6 @@ export const FAULTS = {
     group: "health",
     destroys: false,
     symptom: null,
-    mayRecur: true,
     simulatorOnly: null,
     drawn: { scattered: "default", ownCode: "default" },
     checks: { writeable: "calm", excusesSilence: false, excusesSlowRefill: true },
@@ -232,7 +227,6 @@ export const FAULTS = {
     group: "health",
     destroys: false,
     symptom: null,
-    mayRecur: true,
     simulatorOnly: null,
     drawn: { scattered: "default", ownCode: "default" },
     checks: { writeable: "excused", excusesSilence: false, excusesSlowRefill: true },
@@ -242,7 +236,6 @@ export const FAULTS = {
     group: "health",
     destroys: false,
     symptom: "no-room",
-    mayRecur: true,
     simulatorOnly: null,
     drawn: { scattered: "default", ownCode: "default" },
     checks: { writeable: "obstacle", excusesSilence: false, excusesSlowRefill: true },
@@ -252,7 +245,6 @@ export const FAULTS = {
     group: "other",
     destroys: true,
     symptom: null,
-    mayRecur: true,
     simulatorOnly: "a node can make its disk slow, full or failing, but cannot damage a record",
     drawn: { scattered: "default", ownCode: "never" },
     checks: { writeable: "excused", excusesSilence: false, excusesSlowRefill: true },
@@ -262,7 +254,6 @@ export const FAULTS = {
     group: "clock",
     destroys: false,
     symptom: null,
-    mayRecur: false,
     simulatorOnly: ONE_CLOCK,
     drawn: { scattered: "default", ownCode: "default" },
     checks: { writeable: "excused", excusesSilence: true, excusesSlowRefill: false },
@@ -272,7 +263,6 @@ export const FAULTS = {
     group: "clock",
     destroys: false,
     symptom: null,
-    mayRecur: false,
     simulatorOnly: ONE_CLOCK,
     drawn: { scattered: "default", ownCode: "default" },
     checks: { writeable: "excused", excusesSilence: true, excusesSlowRefill: false },
@@ -323,7 +313,6 @@ export const FAULTS = {
     group: "outage",
     destroys: true,
     symptom: null,
-    mayRecur: true,
     simulatorOnly: null,
     drawn: { scattered: "on-request", ownCode: "never" },
     checks: { writeable: "excused", excusesSilence: true, excusesSlowRefill: true },
@@ -333,7 +322,6 @@ export const FAULTS = {
     group: "health",
     destroys: false,
     symptom: "no-room",
-    mayRecur: true,
     simulatorOnly: "the limit of keys is fixed when a node starts",
     drawn: { scattered: "on-request", ownCode: "default" },
     checks: { writeable: "excused", excusesSilence: false, excusesSlowRefill: true },
@@ -351,7 +339,6 @@ export const FAULTS = {
     group: "other",
     destroys: false,
     symptom: null,
-    mayRecur: true,
     simulatorOnly: "a node cannot hold back one chosen message or disk access",
     drawn: { scattered: "on-request", ownCode: "never" },
     checks: { writeable: "excused", excusesSilence: false, excusesSlowRefill: true },
@@ -361,21 +348,21 @@ export const FAULTS = {
     group: "other",
     destroys: false,
     symptom: null,
-    mayRecur: true,
     simulatorOnly: "only the simulator knows what the disks held when the repair began",
     drawn: { scattered: "on-request", ownCode: "never" },
     checks: { writeable: "excused", excusesSilence: false, excusesSlowRefill: true },
   },
-} as const satisfies Record<FaultKind, FaultTraits>;
+} as const satisfies Record<FaultKind, FaultTraits & HarmlessByDefault>;
 
 export const FAULT_KINDS = Object.keys(FAULTS) as FaultKind[];
 export const LINK_KINDS = Object.keys(LINK_FAULTS) as LinkFault["kind"][];
 
 /** The faults whose kinds have these traits in the table. */
-export type FaultWith<Traits extends Partial<FaultTraits>> = Extract<
-  Fault,
-  { kind: { [K in FaultKind]: typeof FAULTS[K] extends Traits ? K : never }[FaultKind] }
->;
+export type FaultWith<Traits extends { [T in keyof FaultTraits]?: Partial<FaultTraits[T]> }> =
+  Extract<
+    Fault,
+    { kind: { [K in FaultKind]: typeof FAULTS[K] extends Traits ? K : never }[FaultKind] }
+  >;
 
 /** Returns the kinds whose traits pass the test, in the order of the table. */
 export function kindsWith(test: (traits: FaultTraits) => boolean): FaultKind[] {

@@ -1,6 +1,6 @@
 /** Questions about faults, answered from their fields and from the traits in `fault_table.ts`. */
 import { FAULTS, type FaultWith } from "./fault_table.ts";
-import { endOf, type Fault, type FaultKind } from "./faults.ts";
+import { type BackupFault, endOf, type Fault, type FaultKind } from "./faults.ts";
 
 type Group = typeof FAULTS[FaultKind]["group"];
 
@@ -27,16 +27,27 @@ export function isMembershipFault(
   return isInGroup(fault, "membership") && fault.kind !== "accept-loss";
 }
 
+const BACKUP_KINDS: Readonly<Record<BackupFault["kind"], true>> = { restore: true };
+
+export function needsBackup(kind: string): kind is BackupFault["kind"] {
+  return Object.hasOwn(BACKUP_KINDS, kind);
+}
+
+/** True if every fault of this fault's kind may destroy a node's copies. */
+export function isDestroying(fault: Fault): fault is FaultWith<{ destroys: true }> {
+  return FAULTS[fault.kind].destroys;
+}
+
 /** True if the fault may destroy a node's copies: by its kind, or by tearing a write. */
 export function mayDestroy(fault: Fault): boolean {
-  return FAULTS[fault.kind].destroys || ("torn" in fault && fault.torn > 0);
+  return isDestroying(fault) || ("torn" in fault && fault.torn > 0);
 }
 
 /** True if the fault removes a node from the cluster without letting it hand its data over. */
 export function isRemoval(
   fault: Fault,
 ): fault is FaultWith<{ group: "membership"; destroys: true }> {
-  return isInGroup(fault, "membership") && FAULTS[fault.kind].destroys;
+  return isInGroup(fault, "membership") && isDestroying(fault);
 }
 
 /** True if the fault changes the members while every node keeps its data, as a join does. */

@@ -243,6 +243,8 @@ export type HoldFault = LastingFault & Held & { readonly kind: "hold" };
 
 export type Fault = LinkFault | MachineFault | MembershipFault | AcceptLoss | HoldFault | Repair;
 export type FaultKind = Fault["kind"];
+/** A fault that takes a node back to its state of `agoMs` earlier, and so needs a backup. */
+export type BackupFault = Extract<Fault, { agoMs: number }>;
 export type RestoreFault = Extract<Fault, { kind: "restore" }>;
 
 export const FAULTS_MAX = 10_000;

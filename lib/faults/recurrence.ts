@@ -8,7 +8,7 @@ import { type Fields, ScenarioError } from "../config/fields.ts";
 import { pick } from "../dynamo/types/random.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import { FAULT_KINDS, FAULTS } from "./fault_table.ts";
-import { isLinkFault } from "./fault_traits.ts";
+import { isLinkFault, needsBackup } from "./fault_traits.ts";
 import { ANY_NODE, DURATION_MS_MAX, endOf, type Fault } from "./faults.ts";
 import { readFault } from "./read_fault.ts";
 import { US_PER_MS, usOf } from "./link_rules.ts";
@@ -27,7 +27,8 @@ interface FaultSource {
 export function readScenarioFault(fields: Fields, nodes: readonly string[]): Fault {
   if (!fields.has("everyMs")) return readFault(fields, nodes);
   const kind = fields.oneOf("kind", FAULT_KINDS);
-  if (!FAULTS[kind].mayRecur) {
+  const { group } = FAULTS[kind];
+  if (needsBackup(kind) || group === "membership" || group === "clock") {
     fields.fail("everyMs", "left out, as restores, and changes of members or clocks, cannot recur");
   }
   return {

@@ -313,3 +313,14 @@ Deno.test("a cluster's getters can be replaced, as by a spy, and need no `this`"
     }
   });
 });
+
+Deno.test("simulate: every kind of fault that a user may ask for is drawn", () => {
+  const members = () => ["n1", "n2", "n3"];
+  const isDrawn = (kind) => {
+    const draw = drawForSeed(1, [kind]);
+    return Array.from({ length: 30 }, (_, index) => ({ index, isWrite: true, members }))
+      .flatMap((anchor) => draw({ ...anchor, asked: ["n1", "n2"], owners: members() }))
+      .some(({ fault }) => fault.kind === kind);
+  };
+  assert.deepEqual(DRAWABLE_KINDS.filter((kind) => !isDrawn(kind)), []);
+});

@@ -1,5 +1,6 @@
 /** Draws the faults of a question: the fuzzer's faults, plus the fields that only users set. */
 import { FAULT_KINDS, FAULTS } from "../../lib/faults/fault_table.ts";
+import { needsBackup } from "../../lib/faults/fault_traits.ts";
 import type { Fault } from "../../lib/faults/faults.ts";
 import { drawFault } from "../../lib/simulation/scenario/swarm_faults.ts";
 import type { Dice, Json } from "./dice.ts";
@@ -37,7 +38,7 @@ export function drawFaults(dice: Dice, nodes: readonly string[], lastsMs: number
 }
 
 export function mayRecur({ kind }: Pick<Fault, "kind">): boolean {
-  return kind !== "restore" && !["membership", "clock"].includes(FAULTS[kind].group);
+  return !needsBackup(kind) && !["membership", "clock"].includes(FAULTS[kind].group);
 }
 
 /** Randomly makes the fault recur, or last longer than the load, or leaves it as it is. */

@@ -6,7 +6,7 @@ import { positionOf } from "../../dynamo/ring/position.ts";
 import { ZERO } from "../../dynamo/ring/span.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import { pick } from "../../dynamo/types/random.ts";
-import { isLinkFault } from "../../faults/fault_traits.ts";
+import { isLinkFault, needsBackup } from "../../faults/fault_traits.ts";
 import type { Fault } from "../../faults/faults.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
@@ -147,7 +147,7 @@ export function faultsAt(
     return Array.from({ length: forMs / pick(random, [400, 1_500]) }, restart);
   }
   if (disruption === "join") return [{ kind: disruption, atMs, node }];
-  if (disruption === "restore") {
+  if (needsBackup(disruption)) {
     const downMs = pick(random, [0, 20, 300]);
     return [{ kind: disruption, atMs: (atUs + forUs) / US_PER_MS, node, agoMs: forMs, downMs }];
   }

@@ -9,6 +9,7 @@
  */
 import { pick, shuffled } from "../../dynamo/types/random.ts";
 import { FAULTS } from "../../faults/fault_table.ts";
+import { needsBackup } from "../../faults/fault_traits.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
 import { BACKGROUND_FAULTS, DISRUPTIONS, FAMILIES, Grammar, isIn, ON_RETURN } from "./grammar.ts";
 import { isOfReaping } from "./milestones.ts";
@@ -49,7 +50,7 @@ export class LateGrammar extends Grammar {
     ];
     // A rollback is noticed only if gossip has had time to spread the writes that the backup lacks,
     // so the pause is longer then.
-    const gap = steps.some(({ does }) => does === "restore") ? "change" : "brief";
+    const gap = steps.some(({ does }) => needsBackup(does)) ? "change" : "brief";
     return [...this.opening(gap), ...this.withHolds(theme, steps)];
   }
 

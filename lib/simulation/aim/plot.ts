@@ -9,6 +9,7 @@
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { pick } from "../../dynamo/types/random.ts";
+import { needsBackup } from "../../faults/fault_traits.ts";
 import type { FaultKind } from "../../faults/faults.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { integer } from "../scenario/swarm_faults.ts";
@@ -143,7 +144,7 @@ export function timed(random: SeededRandom, rounds: readonly (readonly Draft[])[
         endMs: dueOf(index + Math.max(1, lasts)),
         forMs,
       };
-      if (action.does !== "restore") return { number, step };
+      if (!needsBackup(action.does)) return { number, step };
       // A rollback's node is chosen when its backup is made, so the step moves to that time. That
       // is usually in this round, and otherwise in an earlier one.
       const from = pick(random, [number, number, 1, integer(random, 1, number)]);

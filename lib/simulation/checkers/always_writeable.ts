@@ -21,9 +21,9 @@
  * of the key is damaged: until that record is repaired, the client has to ask another node.
  */
 import { parseDistribution, parseLegs, type Shape } from "../../random/latency.ts";
-import { FAULTS } from "../../faults/fault_table.ts";
-import { isInGroup } from "../../faults/fault_traits.ts";
-import { CLIENTS, endOf, type Fault } from "../../faults/faults.ts";
+import { FAULTS, type FaultWith } from "../../faults/fault_table.ts";
+import { isDestroying, isInGroup } from "../../faults/fault_traits.ts";
+import { CLIENTS, endOf, type Fault, type FaultKind } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import type { RunRecord } from "../record/run_record.ts";
 import type { Scenario } from "../scenario/scenario.ts";
@@ -152,7 +152,7 @@ function shouldSucceed(
   // A wiped node with a full disk is believed down, because peers take its heartbeats for old ones
   // until it has stored a new incarnation.
   const wiped = nodesOf(
-    faults.filter(({ kind, atMs }) => kind === "wipe" && usOf(atMs) <= endedAt),
+    faults.filter((fault) => isDestroying(fault) && usOf(fault.atMs) <= endedAt),
   );
   const filled = nodesOf(
     faults.filter((fault) => isFullDuring(fault, recentPast.startedAt, endedAt)),
@@ -177,9 +177,9 @@ function mayAwaitPeers(node: string, at: number, { faults, config }: Scenario): 
     "node" in fault && fault.node === node && usOf(fault.atMs) <= at
   );
   const since = at - usOf(config.patienceMs) - DETECTION_US;
-  return own.some(({ kind }) => kind === "wipe") &&
+  return own.some(isDestroying) &&
     own.some((fault) =>
-      (isInGroup(fault, "outage") || fault.kind === "pause") &&
+      (isInGroup(fault, "outage") || FAULTS[fault.kind].symptom === "no-answer") &&
       overlaps(fault, since, at)
     ) &&
     faults.some((fault) =>
@@ -273,12 +273,25 @@ function isActiveAt(fault: Fault, at: number): boolean {
 }
 
 /**
- * True if the fault keeps its node silent at some time between `from` and `to`: the process is
- * frozen or has only just resumed, or the disk is slow or still busy with earlier accesses.
+ * For each kind of fault that can keep its node silent, how long the silence can outlast the fault,
+ * in µs. A process may only just have resumed, and a disk may still be busy with earlier accesses.
+ * Every kind that this checker judges needs an entry, unless its traits already say what it does.
  */
+const SILENCE_AFTER_US: Partial<Record<FaultKind, number>> = {
+  "pause": DETECTION_US,
+  "disk-slow": OPERATION_US_MAX,
+} satisfies Record<
+  Exclude<
+    FaultWith<{ checks: { writeable: "calm" | "obstacle" } }>,
+    FaultWith<{ group: "outage" } | { symptom: "cut" | "no-room" }>
+  >["kind"],
+  number
+>;
+
+/** True if the fault keeps its node silent at some time between `from` and `to`. */
 function isSilentDuring(fault: Fault, from: number, to: number): boolean {
-  if (fault.kind === "pause") return overlaps(fault, from - DETECTION_US, to);
-  return fault.kind === "disk-slow" && overlaps(fault, from - OPERATION_US_MAX, to);
+  const afterUs = SILENCE_AFTER_US[fault.kind];
+  return afterUs !== undefined && overlaps(fault, from - afterUs, to);
 }
 
 function isFullDuring(fault: Fault, from: number, to: number): boolean {

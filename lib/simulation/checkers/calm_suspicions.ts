@@ -15,6 +15,7 @@
  * - The disk was replaced. Peers take the node's heartbeats for old ones until the disk has stored
  *   a new incarnation.
  */
+import { isDestroying, isInGroup } from "../../faults/fault_traits.ts";
 import { endOf, type Fault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
@@ -50,15 +51,15 @@ function wasDisturbed(scenario: Scenario, at: number): boolean {
 }
 
 /**
- * True if the suspected peer's disk may still be busy after a `disk-slow` fault, and that can
+ * True if the suspected peer's disk may still be busy after a fault has slowed it, and that can
  * explain the suspicion.
  */
 function isDueToDisk(scenario: Scenario, { peer, cause, at }: Suspicion): boolean {
   const own = scenario.faults.filter((fault) => "node" in fault && fault.node === peer);
-  const wasReplaced = own.some(({ kind, atMs }) => kind === "wipe" && usOf(atMs) <= at);
+  const wasReplaced = own.some((fault) => isDestroying(fault) && usOf(fault.atMs) <= at);
   return (cause === "unanswered" || wasReplaced) &&
     own.some((fault) =>
-      fault.kind === "disk-slow" && hasEffectAt(scenario, fault, at, OPERATION_US_MAX)
+      isInGroup(fault, "health") && hasEffectAt(scenario, fault, at, OPERATION_US_MAX)
     );
 }
 

@@ -14,8 +14,9 @@ import { Holds } from "./holds.ts";
 import { applyFaults, type Backup, putBack, restartAround } from "./machine_changes.ts";
 import { FaultTally } from "./fault_tally.ts";
 import type { FaultWith } from "../../faults/fault_table.ts";
-import { isLinkFault, isMembershipFault } from "../../faults/fault_traits.ts";
+import { isInGroup, isLinkFault, isMembershipFault } from "../../faults/fault_traits.ts";
 import type {
+  BackupFault,
   Fault,
   Held,
   MachineFault,
@@ -34,6 +35,8 @@ const LEFT_CHECK_MS = 20;
 type Newcomer = Omit<Extract<MembershipAct, { kind: "join" }>, "kind">;
 /** A fault that has an end. A `leave` with `ends` is active until its machine is switched off. */
 type ActiveFault = Extract<Fault, { forMs: number } | { downMs: number } | { kind: "leave" }>;
+/** A lasting fault whose end needs code of its own. */
+type UndoneFault = Extract<FaultWith<{ group: "outage" | "clock" | "other" }>, { forMs: number }>;
 type Leave = Extract<Fault, { kind: "leave" }>;
 
 export class FaultDriver {
@@ -42,8 +45,8 @@ export class FaultDriver {
   readonly holds = new Holds();
   /** The active faults, by fault number. */
   private readonly faults = new Map<number, ActiveFault>();
-  /** The disk backups that have been taken, by the `restore` fault that will put each in place. */
-  private readonly backups = new Map<RestoreFault, Backup>();
+  /** The disk backups that have been taken, by the fault that will put each in place. */
+  private readonly backups = new Map<BackupFault, Backup>();
   /** The disks that `unmount` faults have taken away for now, by fault number. */
   private readonly unmounted = new Map<number, Backup>();
   /** The disks of destroyed machines, by node index. A `return` fault can bring one back. */
@@ -99,8 +102,8 @@ export class FaultDriver {
     else if ("downMs" in fault) liftAfter(world, fault.downMs, faultNumber);
   }
 
-  /** Takes the backup of the disk that this `restore` fault will put in place later. */
-  backUp(world: World, fault: RestoreFault): void {
+  /** Takes the backup of the disk that this fault will put in place later. */
+  backUp(world: World, fault: BackupFault): void {
     const { disk } = world.machine(world.indexOf(fault.node));
     if (!this.closed) this.backups.set(fault, { disk: disk.clone(), at: world.now });
   }
@@ -132,18 +135,19 @@ export class FaultDriver {
     }
     world.unshare();
     const machine = world.machine(world.indexOf(fault.node));
+    if ("downMs" in fault) {
+      if (machine.isUp || this.isDown(machine)) return;
+      if (machine.boot > 0 && !machine.isGone) this.tally.keptDown(faultNumber);
+      return world.processes.start(machine);
+    }
+    if (fault.kind === "leave") return this.endIfLeft(world, faultNumber, fault, machine);
+    if (isInGroup(fault, "health")) applyFaults(machine, this.faults.values());
+    else this.undo(world, faultNumber, fault, machine);
+    world.tracer?.acted?.(world.now, `${fault.kind} of ${machine.id} ends`, fault);
+  }
+
+  private undo(world: World, faultNumber: number, fault: UndoneFault, machine: Machine): void {
     switch (fault.kind) {
-      case "crash":
-      case "kill":
-      case "wipe":
-      case "restore":
-        if (machine.isUp || this.isDown(machine)) return;
-        if (machine.boot > 0 && !machine.isGone) this.tally.keptDown(faultNumber);
-        world.processes.start(machine);
-        return;
-      case "leave":
-        this.endIfLeft(world, faultNumber, fault, machine);
-        return;
       case "unmount":
         this.mount(world, faultNumber, machine);
         break;
@@ -160,10 +164,8 @@ export class FaultDriver {
         machine.clockOffsetUs -= usOf(fault.byMs);
         break;
       default:
-        fault satisfies FaultWith<{ group: "health" }>;
-        applyFaults(machine, this.faults.values());
+        fault satisfies never;
     }
-    world.tracer?.acted?.(world.now, `${fault.kind} of ${machine.id} ends`, fault);
   }
 
   /**
@@ -194,6 +196,10 @@ export class FaultDriver {
     if ("downMs" in fault && isUp) {
       world.processes.stop(machine, "torn" in fault ? fault.torn : 0);
       this.tally.keptDown(faultNumber);
+    }
+    if (isInGroup(fault, "health")) {
+      applyFaults(machine, this.faults.values());
+      return false;
     }
     switch (fault.kind) {
       case "crash":
@@ -227,10 +233,6 @@ export class FaultDriver {
         machine.clockOffsetUs = Math.max(CLOCK_START_US / 10, set);
         return isUsed;
       }
-      default:
-        fault satisfies FaultWith<{ group: "health" }>;
-        applyFaults(machine, this.faults.values());
-        return false;
     }
   }
 

@@ -3,6 +3,7 @@
  * and executes their replicas' effects.
  */
 import type { Effect, EffectSink, Event } from "../../dynamo/types/events.ts";
+import { isInGroup } from "../../faults/fault_traits.ts";
 import type { Guard } from "../../dynamo/types/guards.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
@@ -60,7 +61,7 @@ export class Processes {
     );
     hook?.replica?.(replica);
     world.tracer?.acted?.(world.now, `${machine.id} starts, boot ${machine.boot}`, null);
-    world.faults.markEffective(machine, ({ kind }) => kind === "clock-skew");
+    world.faults.markEffective(machine, (fault) => isInGroup(fault, "clock"));
     this.stepLater(machine, { kind: "start" });
   }
 

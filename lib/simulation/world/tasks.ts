@@ -5,7 +5,7 @@
 import type { ClientReply } from "../../dynamo/types/client_messages.ts";
 import type { Event } from "../../dynamo/types/events.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
-import type { Fault, RestoreFault } from "../../faults/faults.ts";
+import type { BackupFault, Fault } from "../../faults/faults.ts";
 import type { DiskOperation } from "./disk_operations.ts";
 import type { Arrival, Route } from "./machine.ts";
 import type { ListReply } from "../../dynamo/types/listing.ts";
@@ -76,7 +76,7 @@ export type Task =
   | { readonly kind: "request"; readonly index: number }
   | { readonly kind: "fault"; readonly fault: Fault }
   /** Copies a node's disk, so that a later `restore` fault can put the copy in place. */
-  | { readonly kind: "backup"; readonly fault: RestoreFault }
+  | { readonly kind: "backup"; readonly fault: BackupFault }
   | { readonly kind: "lift"; readonly act: number }
   /**
    * Gives a node an empty disk, because the cluster has rejected its own disk as removed or
