@@ -4,9 +4,9 @@
  *
  * Equal numbers of tokens do not give equal loads. A node holds a replica of each range whose walk
  * reaches one of the node's tokens, and two neighbouring tokens share most of their ranges. So each
- * choice is judged by how evenly it spreads the replicas. A joining node takes one partition at a
- * time, the best of a random sample. Each partition of a leaving node goes to the member with which
- * the ring is most even. No other token changes its owner.
+ * choice is judged by how evenly it spreads the replicas, and by the copying that it causes. A
+ * joining node takes one partition at a time, the best of a random sample. Each partition of a
+ * leaving or former member goes to the best staying member. No other token changes its owner.
  */
 import type { NodeId } from "../types/ids.ts";
 import { type Random, shuffled } from "../types/random.ts";
@@ -15,7 +15,7 @@ import { ownersAmong } from "./zones.ts";
 
 /**
  * The number of partitions that a joining node samples for each partition that it takes. If two
- * nodes joined at once and compared all partitions, they would choose the same ones, and one of the
+ * nodes joined at once and compared all partitions, they could choose the same ones, and one of the
  * two nodes would lose its share.
  */
 const CANDIDATES = 16;
@@ -101,7 +101,7 @@ function cheapest(changes: readonly Change[]): Change | undefined {
 class Layout {
   /** The owner of each token; null while the token is vacant. */
   private owners: (NodeId | null)[];
-  /** `lists` has each range's present owners, and `before` its owners before any change. */
+  /** `lists` has each range's owners in this working copy, and `before` those at the start. */
   private readonly lists: (readonly NodeId[])[] = [];
   private readonly before: readonly (readonly NodeId[])[];
   private readonly replicas = new Map<NodeId, number>();

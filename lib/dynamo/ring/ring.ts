@@ -3,7 +3,8 @@
  *
  * Every node has tokens on the ring. A *walk* goes clockwise from token to token. The first N
  * distinct nodes that a key's walk meets are the key's primaries, and the further nodes are its
- * stand-ins. The three partitionings of the paper's section 6.2 differ in where a walk starts:
+ * stand-ins. The primaries may be other nodes if there are zones, or while a range is moving. The
+ * three partitionings of the paper's section 6.2 differ in where a walk starts:
  *
  * - `random-tokens`: at the key. A range reaches from one token to the next.
  * - `random-tokens-equal-partitions`: at the end of the equal partition that contains the key.
@@ -100,7 +101,7 @@ export class Ring {
 
   /**
    * Returns the range's present owners, in the order of the preference list. A range has N distinct
-   * owners, or fewer if the cluster has fewer nodes or a further owner has yet to be added.
+   * owners, or fewer if, for example, the cluster has fewer nodes or an owner has yet to be added.
    */
   primaries(range: number): readonly NodeId[] {
     return this.state.segments?.[range]?.owners ?? this.planned(range);
@@ -293,7 +294,7 @@ export class Ring {
     return this.after(step).map((owner) => this.slotOf(range, owner) ?? inherited ?? free);
   }
 
-  /** Returns the version of the range's list of owners. Every range starts in epoch 1. */
+  /** Returns the version (epoch) of the range's list of owners; 1 at the cluster's founding. */
   epochOf(range: number): number {
     return this.state.segments?.[range]?.epoch ?? 1;
   }
@@ -312,8 +313,8 @@ export class Ring {
   }
 
   /**
-   * True if the range that starts at the position can never be joined with the range before it,
-   * because a token or a partition starts there.
+   * True if the range that starts at the position cannot be joined with the range before it,
+   * because this ring has a token or the start of a partition there.
    */
   isBoundary(position: Position): boolean {
     if (this.state.partitioning !== "random-tokens") return true;
@@ -344,7 +345,7 @@ export class Ring {
     return { range, sender, receiver };
   }
 
-  /** Returns a range's owners after a change, in the planned order, with outgoing owners last. */
+  /** Returns a range's owners after a change, in the planned order. Any yet to go come last. */
   after({ range, sender, receiver }: OwnerStep): readonly NodeId[] {
     const planned = this.planned(range);
     const owners = this.primaries(range).filter((id) => id !== sender);

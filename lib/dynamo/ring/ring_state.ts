@@ -15,8 +15,8 @@ export interface Token {
   readonly position: Position;
   readonly owner: NodeId;
   /**
-   * The token's version, from 1. Under `equal-partitions` the version rises each time the token is
-   * given to another node, and the higher version wins. It is unrelated to the epochs of ranges.
+   * The token's version, from 1. Under `equal-partitions` the version rises when a plan gives the
+   * token to another node, and the higher version wins. It is unrelated to the epochs of ranges.
    */
   readonly epoch: number;
 }
@@ -24,7 +24,7 @@ export interface Token {
 /** A node as the ring knows it. If nodes have zones, a range's owners are spread over the zones. */
 export interface RingMember {
   readonly id: NodeId;
-  /** The node's relative capacity, above 0. A node's share of the tokens follows its weight. */
+  /** The node's relative capacity, above 0. Its share of the tokens usually follows its weight. */
   readonly weight: number;
   readonly zone?: string;
 }
@@ -83,21 +83,22 @@ export interface Segment {
    *   receiver is answered only after that save, and a restart reads the mark back from the disk.
    * - A node that may have lost fences with its disk sets only `fenced`
    *   (`recovery/lost_fences.ts`).
-   * - In a higher epoch `fenced` is absent again, whether or not the node is still an owner.
+   * - A higher epoch clears `fenced`, whether or not the node is still an owner. A node that may
+   *   have lost fences may fence the new epoch at once.
    */
   readonly fenced?: true;
   /**
    * True if the segment's fence already refuses new requests, but must not be saved yet. Writes
-   * that began before the fence may still be acknowledged, and a sender must acknowledge nothing
-   * once its fence is on the disk. Without `unsaved`, a save of the membership for any other reason
-   * would store the fence too early.
+   * that began before the fence may still be acknowledged, and a sender must acknowledge none as an
+   * owner once its fence is on the disk. Without `unsaved`, a save of the membership for any other
+   * reason would store the fence too early.
    *
    * Invariant: `unsaved` implies `fenced`, and `Ownership.marks` leaves an unsaved fence out. A
    * fence that is saved, or is being saved, never becomes unsaved again: a receiver may rely on it.
    *
    * - Without a fence, `unsaved` is absent.
-   * - From `Ownership.fence` until no record of the range is being changed, `unsaved` is true. A
-   *   crash in this state loses the fence, which is safe because it has been promised to nobody.
+   * - A new fence from `Ownership.fence` is `unsaved`, usually until no record of the range is
+   *   being changed. A crash then loses the fence, which is safe: it has been promised to nobody.
    * - From `Ownership.mark` on, `unsaved` is absent. The fence is then part of every save, but is
    *   durable only when the first of these saves has succeeded.
    */
@@ -113,7 +114,7 @@ export interface Segment {
    * register only if that register names this node as an owner.
    *
    * - Until a transfer has copied everything, `filled` is absent.
-   * - After the transfer, while the segment keeps the transfer's epoch, `filled` is true. The node
+   * - After the transfer, while the segment keeps the same register, `filled` is true. The node
    *   may already be an owner without having heard of it, so it must not leave
    *   (`Membership.mayOwnUnheard`).
    * - When a register adds this node to `owners`, `filled` stays true, and tells recovery that the
@@ -134,9 +135,9 @@ export interface RangeRegister {
    */
   readonly slots?: readonly number[];
   /**
-   * The version of the list of owners: 1 at the founding, and never lower than before. The register
-   * writer raises the epoch to change the owners, to lift a fence or to join ranges, and may skip
-   * numbers (`membership/epochs.ts`).
+   * The version of the list of owners: 1 at the founding, and the higher one wins. The register
+   * writer raises the epoch, for example to change the owners, to lift a fence or to join ranges,
+   * and may skip numbers (`membership/epochs.ts`).
    */
   readonly epoch: number;
 }

@@ -21,7 +21,7 @@ export function earlierEnd(one: Span["end"], other: Span["end"]): Span["end"] {
   return one !== null && isBelow(one, other) ? one : other;
 }
 
-/** Returns the span from `start` to the end of its range, or to the top if the range wraps. */
+/** Returns the span from `start` to the end of its range, but at most to the ring's top. */
 export function restOfRange(ring: Ring, start: Position): Span {
   const { end } = ring.range(ring.rangeAt(start));
   return { start, end: end > start ? end : null };
@@ -29,8 +29,8 @@ export function restOfRange(ring: Ring, start: Position): Span {
 
 /**
  * Returns a position above `lower` and not above `upper`, with as many trailing zeros as possible.
- * For 3a17… and 3c52… the result is 3c00…. A listing's page ends at such a position, because a
- * key's exact position would let anyone who sees the cursor test guesses of that key.
+ * For 3a17… and 3c52… the result is 3c00…. A listing's page is cut between two keys at such a
+ * position. A key's exact position would let anyone who sees the cursor test guesses of that key.
  */
 export function positionBetween(lower: Position, upper: Position): Position {
   const differsAt = [...upper].findIndex((digit, i) => digit !== lower[i]);

@@ -2,9 +2,9 @@
  * Chooses a range's owners when nodes have zones (SOSP 2007, section 4.6).
  *
  * The owners are chosen in rounds: the nearest node of each zone, clockwise from the range, then
- * the second nearest of each zone, and so on. With N = 5, three zones thus get 2, 2 and 1 owners. A
- * ring without a `zoneRule` has only the first round, and then takes the nearest nodes of any zone,
- * which can give 3, 1 and 1. Up to N = 3, both rules choose the same owners.
+ * the second nearest of each zone, and so on. With N = 5, three zones with enough nodes thus get 2,
+ * 2 and 1 owners. A ring without a `zoneRule` has only the first round, and then takes the nearest
+ * nodes of any zone, which can give 3, 1 and 1. Up to N = 3, both rules choose the same owners.
  */
 import type { NodeId } from "../types/ids.ts";
 import type { ZoneRule } from "./ring_state.ts";
