@@ -2,7 +2,7 @@
 import type { Interval } from "../ring/ownership.ts";
 import type { PeerLife } from "./life.ts";
 
-/** A disk that went missing, named by its last known directory id, boot and count of changes. */
+/** A missing disk, named by its directory id and, if known, its last boot and count of changes. */
 export interface MissingDisk extends PeerLife {
   /** True once the missing disk has handed its records to their owners, or joined a restore. */
   readonly isBack?: true;
@@ -11,7 +11,7 @@ export interface MissingDisk extends PeerLife {
 /** Disks that were missing at the same time, and the ranges that may lack writes as a result. */
 export interface RangeDoubt {
   readonly id: string;
-  /** The ranges stay in doubt while the disks of at least this many nodes are missing. */
+  /** The ranges stop being in doubt once the disks of fewer than this many nodes are missing. */
   readonly w: number;
   readonly disks: readonly MissingDisk[];
   readonly ranges: readonly Interval[];
@@ -24,6 +24,6 @@ export interface RangeDoubt {
 
 export interface DoubtRecord {
   readonly open: readonly RangeDoubt[];
-  /** The ids of entries that have left `open`, kept so that a lagging peer cannot reopen them. */
+  /** The ids of the latest entries to leave `open`, so that a lagging peer cannot reopen them. */
   readonly ended: readonly string[];
 }

@@ -15,7 +15,7 @@ export type ErrorCode =
   | "quorum-not-met"
   /** The node did not accept the request, usually because it has reached a limit on its work. */
   | "overloaded"
-  /** The node holds as many hints as it may: another stand-in must take the write. */
+  /** The node holds as many hints as it may, so it cannot take the write as a stand-in. */
   | "hints-full"
   /** The write would leave too many or too large siblings. The client must merge them first. */
   | "too-many-siblings"
@@ -24,18 +24,18 @@ export type ErrorCode =
   /** The node does not own the key or range, has stopped serving it, or knows another ring. */
   | "wrong-owner"
   /**
-   * A peer's request came too late to be carried out safely. There are three cases:
+   * A peer's request came too late to be carried out safely. For example:
    *
    * - A forwarded write may be a duplicate of a write that the node has forgotten.
    * - A record was read so long ago that its key may have been deleted and reaped since.
    * - A transfer asks for a key that the node listed before its last restart.
    */
   | "too-late"
-  /** The node could not read or write its disk. */
+  /** The node could not read or write its disk, or gave up a scan of keys for anti-entropy. */
   | "storage-failed"
-  /** The key's record is damaged, so its value is unknown until a repair or a new write. */
+  /** The key's record is damaged on the node, or was damaged and no owner had a readable copy. */
   | "record-damaged"
-  /** The node cannot serve the request yet, as when its disk may lack data or be outdated. */
+  /** The node cannot serve the request at present, as when its disk may be incomplete or old. */
   | "recovering"
   /** The key's range may have lost data, so the key may have values on a missing disk. */
   | "range-lost"
@@ -48,30 +48,34 @@ export type ErrorCode =
   | "act-refused"
   /** The node was asked to commit a membership plan that it never made or has forgotten. */
   | "unknown-plan"
-  /** The node that was asked, or the peer that asked it, was removed from the cluster. */
+  /** The asked node, its data directory or the asking peer was removed from the cluster. */
   | "removed"
   | "unknown-method";
 
 export interface DynamoError {
   readonly code: ErrorCode;
-  /** A text for people that says what was wrong and what is allowed. */
+  /** A text for people that says why the request was not served. */
   readonly message: string;
   /**
-   * For a write, true if the write certainly left nothing behind and can never appear, and false if
-   * it may exist on some replica. For a read the field says nothing, because reads have no effect.
+   * In the answer to a client's write: true if the write certainly left nothing behind and can
+   * never appear, and false if it may exist on some replica. The field promises nothing for a read,
+   * or when a replica refuses a copy that a peer has sent.
    */
   readonly definite: boolean;
   /** For `quorum-not-met`, the number of replies that were needed. `got` is how many counted. */
   readonly needed?: number;
   readonly got?: number;
-  /** The nodes that failed or stayed silent during the request. */
+  /** For `quorum-not-met`, the nodes that had failed, refused or not yet answered the request. */
   readonly unreachable?: readonly NodeId[];
-  /** For `too-many-siblings`, a context that covers all present siblings of the key. */
+  /** For `too-many-siblings`, a context that covers the key's siblings at the coordinator. */
   readonly context?: CausalContext;
   /** The part of the ring whose keys could not be listed. */
   readonly range?: Span;
   readonly ringVersion?: string;
-  /** The range's owners as the refusing node knows them, so that a lagging caller can catch up. */
+  /**
+   * The range's owners as the refusing node has saved them, so that a lagging caller can catch up.
+   * Empty if that is still the range's initial list of owners.
+   */
   readonly registers?: readonly RangeRegister[];
 }
 
@@ -79,13 +83,14 @@ export function refusal(code: ErrorCode, message: string): DynamoError {
   return { code, message, definite: true };
 }
 
-/** The codes of errors that concern only the node that was asked, so another node may succeed. */
+/** Some codes of errors that concern only the node that was asked, so another may succeed. */
 const ERRORS_OF_ONE_NODE = ["overloaded", "not-ready", "wrong-owner", "removed", "storage-failed"];
 
 /**
- * True if a client should ask another node after an error with this code. `quorum-not-met`
- * qualifies only if the request may be repeated. Another node can then succeed if the first was on
- * the smaller side of a partition, or forwarded the request to a node that died.
+ * True if an error with this code is a reason for a client to ask another node. Unless `mayRepeat`
+ * says that the request is safe to repeat, the caller must also check that the error is `definite`.
+ * `quorum-not-met` qualifies only with `mayRepeat`. Another node can then succeed if the first was
+ * on the smaller side of a partition, or forwarded the request to a node that died.
  */
 export function mayServeElsewhere(mayRepeat: boolean, code: string): boolean {
   return ERRORS_OF_ONE_NODE.includes(code) || (mayRepeat && code === "quorum-not-met");

@@ -7,8 +7,8 @@
  * clock, and `lib/simulation` uses a queue of events in virtual time.
  *
  * The side that begins an operation chooses its integer id: the host for incoming requests, and the
- * replica for calls, disk accesses and timers. Each id is answered at most once, and late or
- * unknown ids are ignored.
+ * replica for calls, disk accesses and timers. The replica answers each request at most once, and
+ * ignores any answer that it is not waiting for, such as a duplicate.
  */
 import type { MembershipDocument } from "../membership/membership_state.ts";
 import type { Position } from "../ring/position.ts";
@@ -43,8 +43,8 @@ export type Event =
     readonly kind: "call-failed";
     readonly id: number;
     /**
-     * True if the peer certainly never saw the call. Only then may a forwarded write whose call has
-     * failed be tried at another coordinator.
+     * True if the call certainly never reached the peer's replica. Only then may a forwarded write
+     * whose call has failed be tried at another coordinator.
      */
     readonly undelivered: boolean;
     readonly reason: string;
@@ -53,7 +53,7 @@ export type Event =
     readonly kind: "loaded";
     readonly id: number;
     readonly record: StoredRecord | null;
-    /** True if the key has no record, and the disk is too full or has too many keys to add one. */
+    /** True if the key has no record, and the disk would refuse one, as when it is full. */
     readonly full?: true;
   }
   /** A change of the disk is durable. `writes` is the disk's count of changes so far. */
@@ -64,7 +64,7 @@ export type Event =
     readonly reason: string;
     /** For a load: true if the record exists but is damaged. It must not be taken for absent. */
     readonly unreadable?: boolean;
-    /** For a change: true if the disk is full or read-only, and so certainly stored nothing. */
+    /** For a change: true if the disk stored nothing: it is full, read-only or at its key limit. */
     readonly full?: true;
   }
   /** Answers `scan-hints` with one page of the keys that have a hint for the target. */
@@ -111,7 +111,7 @@ export type Effect =
     /** The change to the index of hints, which must be in the same commit as the record. */
     readonly hints?: HintChange;
   }
-  /** Deletes the key's record from the disk. The host answers with `stored`. */
+  /** Deletes the key's record from the disk. The host reports success with `stored`. */
   | {
     readonly kind: "remove";
     readonly id: number;
@@ -120,8 +120,8 @@ export type Effect =
     readonly hints?: HintChange;
   }
   /**
-   * Reads a page of the records from `from` clockwise up to, but not including, `to`. An absent end
-   * means position zero, and equal ends mean the whole ring. The host answers with `scanned`.
+   * Reads a page of the records from `from` clockwise up to, but not including, `to`. They default
+   * to the ring's start and end. Equal positions mean the whole ring. The page comes as `scanned`.
    */
   | {
     readonly kind: "scan";
@@ -130,20 +130,20 @@ export type Effect =
     readonly to?: Position;
     readonly after: KeyPlace | null;
     readonly limit: number;
-    /** True if the scan should bypass the caches, so that it finds lost or damaged records. */
+    /** True if the scan should bypass the caches to find damage, except for data checked lately. */
     readonly fromDisk?: true;
   }
   | {
     readonly kind: "scan-hints";
     readonly id: number;
     readonly target: NodeId;
-    /** The last key of the previous page of hints; null for the first page. */
+    /** The page of hints begins after this key; with null, at the target's first hint. */
     readonly after: KeyPlace | null;
     readonly limit: number;
   }
-  /** Replaces the membership document on the disk. The host answers with `stored`. */
+  /** Replaces the membership document on the disk. The host reports success with `stored`. */
   | { readonly kind: "save"; readonly id: number; readonly document: MembershipDocument }
-  /** Replaces the `DiskState` on the disk. The host answers with `stored`. */
+  /** Replaces the `DiskState` on the disk. The host reports success with `stored`. */
   | { readonly kind: "save-disk-state"; readonly id: number; readonly state: DiskState }
   /** Requests a `timer` event at the time `at`. A new timer replaces the replica's earlier one. */
   | { readonly kind: "timer"; readonly id: number; readonly at: Micros }
@@ -154,7 +154,10 @@ export interface EffectSink {
   push(effect: Effect): unknown;
   /** False if nobody reads how each replica took part in a request, so observations omit that. */
   readonly isWatched?: boolean;
-  /** Called when a coordinated request ends, for a host that matches requests to its clients. */
+  /**
+   * Called when this node, as the coordinator of a get or a write, reports how the replicas fared.
+   * The call lets a host match that report to a client's request.
+   */
   concluded?(request: RequestProgress): void;
   /** Called each time that a safety check (a guard) refuses something, so a host can count them. */
   guarded?(name: Guard): void;
