@@ -21,8 +21,8 @@ interface ReplicaResponse {
   reason: string | null;
   siblings: Siblings | null;
   /**
-   * True once the replica has been silent for `Calls.patienceUs`. The request then looks for a
-   * stand-in, but a late answer from the replica still counts.
+   * True once `passOver` has found the replica late: silent for `Calls.patienceUs`. The request may
+   * then look for a stand-in, but a late answer from the replica still counts.
    */
   passedOver: boolean;
   /** True once this late replica has a stand-in, or none exists. Set by `Hedges.replaceLate`. */
@@ -34,7 +34,7 @@ export class ReplicaResponses {
   private readonly list: ReplicaResponse[] = [];
   /** The nodes that have answered, in the order of their answers. */
   readonly answerers: NodeId[] = [];
-  /** The error messages of the replicas that failed because their data may be incomplete. */
+  /** The errors of the replicas that refused a read because their data may be incomplete. */
   readonly recoveries: string[] = [];
   /**
    * The number of distinct copies among the answers. If an owner and the node that takes over its
@@ -43,15 +43,15 @@ export class ReplicaResponses {
   answered = 0;
   /** How many of the answers in `answered` came from primaries. */
   answeredPrimaries = 0;
-  /** The answers that cannot show that the key is absent, each with its reason. Null if none. */
+  /** The owners' answers that cannot show that the key is absent, with reasons. Null if none. */
   caveats: { readonly node: NodeId; readonly primary: boolean; readonly caveat: Caveat }[] | null =
     null;
   private failed = 0;
-  /** The number of stand-ins that answered a read without any version of the key. */
+  /** How many of the answers in `answered` came from stand-ins that read no version of the key. */
   emptyStandIns = 0;
   pending = 0;
   pendingPrimaries = 0;
-  /** The number of primaries that still owe an answer, but are too late to be waited for. */
+  /** The number of primaries that still owe an answer, and that `passOver` has found late. */
   passedOverPrimaries = 0;
 
   /** `needed` is a node that no stand-in can replace, however late it is: a write's coordinator. */
@@ -99,7 +99,8 @@ export class ReplicaResponses {
     if (response.primary) this.answeredPrimaries++;
     else if (siblings?.length === 0) this.emptyStandIns++;
     // Ignore a stand-in's warning that it may be missing the key: it is not expected to have it.
-    // Keep `lost`, which only an owner says, even if an outdated ring made it a stand-in here.
+    // But keep it if the stand-in is an owner after all: it has a slot among the owners, or it says
+    // `lost`, which only an owner says. An outdated ring can make an owner a stand-in.
     if (caveat === "lost" || (caveat !== undefined && response.slot !== null)) {
       (this.caveats ??= []).push({ node, primary: response.primary, caveat });
     }
@@ -133,7 +134,7 @@ export class ReplicaResponses {
     return sent.length === 0 ? null : Math.min(...sent) + patienceUs;
   }
 
-  /** Returns the replicas that the request waits for, and for which another node can stand in. */
+  /** Returns the pending replicas that are not yet marked late, except a write's coordinator. */
   private replaceable(): ReplicaResponse[] {
     return this.list.filter(({ node, outcome, passedOver }) =>
       outcome === "pending" && !passedOver && node !== this.needed

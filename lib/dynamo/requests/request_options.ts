@@ -1,7 +1,7 @@
 /**
  * Fills in a request's options from the cluster's defaults, and checks the request's limits. The
- * checks are in the core, so that a request is refused in the same way over REST, in a simulation,
- * and when it is forwarded.
+ * checks are in the core, so that the same limits on keys, values and options hold over REST, in a
+ * simulation, and for a forwarded request.
  */
 import type { ClientRequest, RequestOptions } from "../types/client_messages.ts";
 import {
@@ -28,7 +28,7 @@ export function resolveOptions(given: RequestOptions, config: ClusterConfig): Re
   };
 }
 
-/** Returns the text of the refusal if the node has no room for another request, or else null. */
+/** Returns the text of a refusal if the node is at its limit of requests or bytes; else null. */
 export function whyFull(
   { requestsMax, requestBytesMax }: ClusterConfig,
   inFlight: number,
@@ -41,7 +41,7 @@ export function whyFull(
   return `This node has ${bound}: try again or ask another`;
 }
 
-/** Returns a message that says why the request is invalid, or null if it is valid. */
+/** Returns an error message if the request's key, value or an option is out of bounds, or null. */
 export function validateRequest(
   request: ClientRequest | ListRequest,
   config: ClusterConfig,
@@ -86,7 +86,7 @@ export function validateValue(base64: string): string | null {
   return `value must have at most ${VALUE_BYTES_MAX} bytes: current length is ${bytes}`;
 }
 
-/** Returns the length of the string in bytes of UTF-8. */
+/** Returns the length of a valid Unicode string in bytes of UTF-8. */
 export function utf8Length(text: string): number {
   let bytes = text.length;
   for (let i = 0; i < text.length; i++) {

@@ -33,8 +33,8 @@ export class Writes {
   constructor(private readonly node: NodeContext) {}
 
   /**
-   * Starts a write. The timeout runs from `startedAt`, when the client's request arrived. That time
-   * may be in the past, because a delete without a context reads first.
+   * Starts a write. The timeout runs from `startedAt`, when this node began to coordinate the
+   * request. That time may be in the past, because a delete without a context reads first.
    */
   start(
     request: PutRequest | DeleteRequest,
@@ -128,7 +128,7 @@ export class Writes {
     this.onProgress(conversation, put);
   }
 
-  /** Sends the record to the other replicas: in a sloppy write, the first N healthy nodes. */
+  /** Sends the record to the other replicas; if sloppy, usually to the first N healthy nodes. */
   private spread(conversation: Conversation, put: PutCoordinator, siblings: Siblings): void {
     put.siblings = siblings;
     // With `buffered` durability, the first peer must commit before it acknowledges. The other
@@ -199,7 +199,10 @@ export class Writes {
     this.onProgress(conversation, put);
   }
 
-  /** Fails a write whose local commit was refused or has failed. A failed commit may be on disk. */
+  /**
+   * Fails a write whose local commit was refused or has failed. A failed commit may be on disk.
+   * After a disk error, `FailedDisk` first tries to let other nodes finish the write.
+   */
   onChangeFailed(id: number, error: DynamoError): void {
     const conversation = this.node.conversations.find(id, PutCoordinator);
     if (conversation === undefined) return;

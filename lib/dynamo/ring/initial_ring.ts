@@ -1,6 +1,6 @@
 /**
  * Makes a cluster's initial ring, and gives a joining node its tokens (SOSP 2007, sections 4.2 and
- * 6.2). The initial ring is made once, when the cluster is founded, and is then stored as data.
+ * 6.2). The initial ring is made when the cluster is founded, and is then stored as data.
  * `ring.ts` explains what tokens mean.
  */
 import { clusterConfig, ConfigError } from "../types/config.ts";
@@ -17,7 +17,10 @@ interface InitialRingPlan {
   readonly partitions: number;
   /** The number of tokens of a node of weight 1; ignored under `equal-partitions`. */
   readonly tokensPerNode: number;
-  /** N, the number of replicas. Any N neighbouring partitions should go to distinct nodes. */
+  /**
+   * N, the number of replicas. Under `equal-partitions`, any N neighbouring partitions should go to
+   * distinct nodes.
+   */
   readonly n: number;
 }
 

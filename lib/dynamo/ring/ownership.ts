@@ -24,8 +24,8 @@ export type Interval = Pick<RangeRegister, "start" | "end">;
 
 export class Ownership {
   /**
-   * The pieces of the ring, sorted by start. A range has several pieces if this node has copied or
-   * stopped serving only a part of the range.
+   * The pieces of the ring, sorted by start. A range may have several pieces, for example if this
+   * node has copied or stopped serving only a part of the range.
    */
   private segments: Segment[];
   /**
@@ -44,8 +44,8 @@ export class Ownership {
   }
 
   /**
-   * Makes a range start at each of `boundaries`, and elsewhere only where the list of owners or its
-   * version differs.
+   * Makes a range start at each of `boundaries`, and elsewhere only where the list of owners, its
+   * version or the owners' slots (their places in a quorum) differ.
    */
   cutAt(boundaries: ReadonlySet<Position>): void {
     this.boundaries = boundaries;
@@ -59,7 +59,7 @@ export class Ownership {
 
   /**
    * Drops the `filled` marks, which record a finished copy of a segment, if `isSpent` holds: by
-   * default, once this node owns the segment. Then joins equal neighbouring segments.
+   * default, once this node owns the segment. Then joins equal neighbours within each range.
    */
   tidy(isSpent = ({ owners }: Segment): boolean => owners.includes(this.self)): void {
     this.segments = this.joined(this.segments.map((segment) => {
@@ -133,7 +133,7 @@ export class Ownership {
   }
 
   /**
-   * Marks the interval as copied (`filled`) or closed to requests (`fenced`), wherever its list of
+   * Marks the interval as copied (`filled`) or not served here (`fenced`), wherever its list of
    * owners still has the mark's epoch. `fenced` also clears `unsaved`, so the next save has it.
    */
   mark({ start, end, epoch, mark }: LocalMark): void {
@@ -150,7 +150,7 @@ export class Ownership {
     );
   }
 
-  /** Returns the flags to save: each range copied, and each closed to requests unless `unsaved`. */
+  /** Returns the flags to save: each range copied, and each not served here unless `unsaved`. */
   marks(): LocalMark[] {
     return this.segments.flatMap(({ start, epoch, fenced, unsaved, filled }, i) => {
       const place = { start, end: this.endOf(i), epoch };
@@ -192,8 +192,8 @@ export class Ownership {
 
 /**
  * Caches the register (the ends, owners and epoch) of each segment of the ring, so that an
- * unchanged register stays the same object. `util/fingerprint.ts` caches digests by object, and
- * then need not digest the register again.
+ * unchanged register usually stays the same object. `util/fingerprint.ts` caches digests by object,
+ * and then need not digest the register again.
  */
 const registers = new WeakMap<Segment, RangeRegister>();
 

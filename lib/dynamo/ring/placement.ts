@@ -1,5 +1,5 @@
 /**
- * Chooses the nodes that take part in a request: the first N *healthy* nodes of the key's
+ * Chooses the nodes that take part in a request: usually the first N *healthy* nodes of the key's
  * preference list. A primary that is down, refuses or stays silent gets a stand-in from further
  * along the ring (the sloppy quorum, SOSP 2007, section 4.6). A strict quorum has no stand-ins.
  */
@@ -27,7 +27,7 @@ export class Placement {
   private readonly places: Place[] = [];
   private primaries: readonly NodeId[];
   /**
-   * The key's owners at the request's start, and any new owners that it has found in their place.
+   * The key's owners at the request's start, and any new owners that it has chosen in their place.
    * `holders[i]` fills `slots[i]`, one of the range's N slots, each of which a quorum counts once.
    */
   private holders: readonly NodeId[];
@@ -51,8 +51,9 @@ export class Placement {
   }
 
   /**
-   * Chooses the first N healthy nodes, and returns all nodes chosen so far. A primary that is
-   * believed down is chosen too if no stand-in is left for it. A strict quorum gets all primaries.
+   * Chooses the primaries, and returns all nodes chosen so far. A sloppy quorum replaces a primary
+   * that is believed down with a stand-in, if one is left. If this node has stopped serving the
+   * range, it is no primary and gets no stand-in, so fewer than N nodes may be chosen.
    */
   first(isUp: Health): readonly Place[] {
     for (const primary of this.primaries) {
@@ -74,7 +75,8 @@ export class Placement {
 
   /**
    * Chooses the role of a coordinator that is no primary but keeps a copy of the write. It stands
-   * in for the first primary that is believed down, or else for the first primary.
+   * in for the first primary that is believed down, or else for the first primary. It may thus
+   * stand in for itself, for example as an owner that has just restarted.
    */
   coordinatorOutside(isUp: Health): Place {
     const down = this.primaries.find((primary) => !isUp(primary));
@@ -120,7 +122,7 @@ export class Placement {
 
   private take(node: NodeId, standsInFor: NodeId | null): Place {
     // If the request has learned of a newer ring (`successorOf`), a stand-in may be an owner there.
-    // Its copy and that of the owner it replaced then share a slot, and count once in the quorum.
+    // Its copy and that of any owner it replaced then share a slot, and count once in the quorum.
     const slot = this.slotOf(node) ?? this.ring.slotOf(this.range, node) ?? null;
     // An owner that is unsure of its disk may coordinate as a stand-in, and is then no primary.
     const primary = standsInFor === null && this.primaries.includes(node);
@@ -159,8 +161,9 @@ export class Placement {
   }
 
   /**
-   * True if the node has become an owner since the request began, and the owners' slots have been
-   * renumbered. The request cannot tell whose copy the node inherited, and might count it twice.
+   * True if the request has learned that the node has become an owner since the request began, and
+   * that the owners' slots (places in a quorum) have been renumbered. The request cannot tell whose
+   * copy the node inherited, and might count it twice.
    */
   private isRenumbered(node: NodeId): boolean {
     const slot = this.ring.slotOf(this.range, node);

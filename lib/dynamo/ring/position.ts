@@ -33,7 +33,7 @@ const HEX_DIGITS = Array.from("0123456789abcdef", (digit) => digit.charCodeAt(0)
 const codes: number[] = new Array(RING_BITS / 4).fill(0);
 
 /**
- * Returns the MD5 of the text as 32 hex digits. This function is several times as fast as
+ * Returns the MD5 of the text as 32 hex digits. For short texts, this function is faster than
  * `md5.hex`, which uses Node's crypto module where available. The result is built from character
  * codes, because concatenation would leave a tree of partial strings in memory.
  */
@@ -71,7 +71,7 @@ export function shareBetween(start: Position, end: Position): number {
 const DIGITS = 13;
 
 /**
- * Returns how far round the ring the position lies, in 0 … 1. BigInt arithmetic would take ten
+ * Returns how far round the ring the position lies, in 0 … 1. BigInt arithmetic would take several
  * times as long, and a Merkle tree needs this fraction for every record that changes.
  */
 function fractionAt(position: Position): number {
