@@ -19,14 +19,14 @@ export type AdminRequest =
 export type MembershipOrder =
   /** Asks for a plan that shows what a membership change would move. Nothing changes yet. */
   | { readonly method: "membership.plan"; readonly act: MembershipAct }
-  /** Commits a plan that this node has made, unless members or tokens have changed since. */
+  /** Commits a plan of this node. One reason for a refusal is that members have changed since. */
   | { readonly method: "membership.commit"; readonly planId: string }
   | { readonly method: "membership.transfers" };
 
 /** The progress of membership changes, in the view of one node. */
 export interface TransfersState {
   readonly members: readonly (Member & { readonly memberStatus: MemberStatus })[];
-  /** The number of ranges whose owners are not yet as planned; 0 when all moves are done. */
+  /** The number of ranges whose owners, or the owners' order, are not yet as planned. */
   readonly left: number;
   readonly moves: readonly TransferState[];
   /** True if this node may still have copies of ranges that it has handed over. */
@@ -42,7 +42,7 @@ interface TransferState {
   readonly epoch: number;
   readonly from: NodeId | null;
   readonly to: NodeId | null;
-  /** The transfer's phase. Only the receiver knows the phase; other nodes report `waiting`. */
+  /** The transfer's phase; `waiting` unless this node is the receiver and runs the transfer now. */
   readonly phase: TransferPhase | "waiting";
   /** The number of keys that this node has copied in the transfer so far. */
   readonly keys: number;
@@ -51,8 +51,8 @@ interface TransferState {
 export interface ExchangeOrder {
   readonly method: "anti-entropy";
   /**
-   * The ranges to compare now: one range, the range of one key, or all ranges if the object is
-   * empty. Null compares nothing.
+   * The ranges to compare now: one range, the range of one key, or all of this node's ranges if the
+   * object is empty. Null compares nothing.
    */
   readonly exchange: { readonly range?: number; readonly key?: string } | null;
   /** True pauses scheduled anti-entropy and the scrub. False, or a restart, resumes them. */
@@ -74,11 +74,14 @@ export interface ExchangeReport {
 
 export interface AntiEntropyState {
   readonly paused: boolean;
-  /** True if this node's Merkle trees are built, which happens in the background after a start. */
+  /**
+   * True if the Merkle trees of this node's present ranges are built. They are built in the
+   * background after a start or a change of those ranges, and never if anti-entropy is off.
+   */
   readonly ready: boolean;
   /** The peer of the exchange that this node is running; null if there is none. */
   readonly underWay: NodeId | null;
-  /** For each peer, the report of the last finished exchange that this node began with it. */
+  /** For each peer, the report of the last completed or failed exchange that this node began. */
   readonly last: Readonly<Record<NodeId, ExchangeReport>>;
 }
 
@@ -87,8 +90,8 @@ export type AdminReply =
   | { readonly status: "committed"; readonly plan: MembershipPlan }
   | (TransfersState & { readonly status: "transfers" })
   /**
-   * Answers `loss.accept` with the starts of the ranges that no longer count as lost or possibly
-   * lost. The other nodes learn of the acceptance by themselves.
+   * Answers `loss.accept` with the starts of the ranges for which this request has accepted a loss
+   * or a possible loss. The other nodes learn of the acceptance by themselves.
    */
   | { readonly status: "accepted"; readonly ranges: readonly Position[] }
   | {
@@ -101,7 +104,7 @@ export type AdminReply =
   }
   | ErrorReply;
 
-/** The phases of a range's transfer, in order. See `membership/range_transfer.ts`. */
+/** A range transfer's phases in order. Some may be skipped: see `membership/range_transfer.ts`. */
 export type TransferPhase =
   /** The receiver reads which keys of the range are already on its own disk. */
   | "reading"

@@ -13,8 +13,9 @@ import type { Knobs } from "./knobs.ts";
 export const SETTLED = "whole";
 
 /**
- * What a disk has recorded about itself: it is settled, or it is `recovering` because it lacks data
- * that other owners have. A disk that never belonged to a member has recorded neither.
+ * What a disk has recorded about itself: it is settled (has nothing to copy back from other
+ * owners), or it is `recovering` because it may lack data or be outdated. A new disk has recorded
+ * neither.
  */
 export type DiskCondition = typeof SETTLED | "recovering";
 
@@ -41,23 +42,26 @@ export interface Boot {
   readonly bootNumber: number;
   /** How many changes the disk had committed before this start, as in `Life.writes`. */
   readonly writes: number;
-  /** The previous start, as the disk remembers it; absent if the disk records no earlier start. */
+  /** The previous start, as the disk remembers it; absent on a new or a `migrated` disk. */
   readonly previous?: { readonly incarnation: number; readonly bootNumber: number };
   /**
-   * True if the disk last ran under an old release, so that no peer remembers its earlier starts.
-   * Such a disk has no `previous` start, although it was used.
+   * True if the store was migrated from format 1 and has saved no `DiskState` since, so that no
+   * peer remembers its earlier starts. Such a disk has no `previous` start, although it was used.
    */
   readonly migrated?: true;
-  /** Whether the disk lacks data, as last saved; absent until the node saves that as a member. */
+  /** Whether the disk may lack data, as last saved; absent if that was never saved. */
   readonly condition?: DiskCondition;
   /** Only older releases write `refilled` and `wasWhole`: see `recovery/older_releases.ts`. */
   readonly refilled?: true;
   readonly wasWhole?: true;
-  /** The membership document that the disk has stored; absent if none was ever saved. */
+  /** The membership document that the disk has stored; absent if there is none. */
   readonly membership?: MembershipDocument;
-  /** The name that `--restored` gave to a restore from snapshots: see `recovery/restore.ts`. */
+  /**
+   * The value of `--restored` at this start. It names a restore from snapshots, which may be over
+   * already: see `recovery/restore.ts`.
+   */
   readonly restored?: string;
-  /** When the disk last ran before this start, ms since 1970; absent if that is unknown. */
+  /** About when the disk last ran before this start, ms since 1970; absent if that is unknown. */
   readonly ranAtMs?: number;
   /** The number of hints on the disk, for each node that hints are kept for. */
   readonly hints?: readonly (readonly [NodeId, number])[];
@@ -78,7 +82,7 @@ export interface Boot {
  */
 export const ROLLED_BACK = "restored";
 
-/** Why a node copies all its ranges again: its disk was replaced, or was rolled back. */
+/** Why a node copies all its ranges again: its disk counts as replaced, or as rolled back. */
 export type RecoveryCause = "replaced" | typeof ROLLED_BACK;
 
 /** A node, and a data directory that it has had. */
@@ -93,24 +97,31 @@ export interface RecoveryState {
   readonly cause: RecoveryCause | null;
   /** The number of ranges that this node has yet to copy from their other owners. */
   readonly ranges: number;
-  /** The nodes whose answers or data the recovery is waiting for. */
+  /**
+   * The nodes whose answers or data the recovery is waiting for. May list all peers if the recovery
+   * waits for something else, such as a save.
+   */
   readonly waitingFor: readonly NodeId[];
-  /** The name of the restore from snapshots that this node waits to finish; absent if none. */
+  /**
+   * The name of the restore from snapshots that this node waits to finish; absent if none. During
+   * that wait, `ranges` is 0, and the fields from `neverComplete` on are absent.
+   */
   readonly restoring?: string;
   /**
-   * The nodes in `waitingFor` whose snapshots cannot be restored together with this node's, because
-   * the cluster was restored between the two snapshots. Absent if there are none.
+   * The nodes in `waitingFor` whose disks cannot be restored together with this node's, because one
+   * of the two disks has been through a restore that the other has missed. Absent if there are
+   * none.
    */
   readonly otherSide?: readonly NodeId[];
-  /** The starts of this node's ranges that were never complete on its disk; absent if none. */
+  /** The starts of this node's ranges that its disk may not have got in full; absent if none. */
   readonly neverComplete?: readonly Position[];
   /** The starts of the cluster's ranges that may lack writes of missing disks; absent if none. */
   readonly doubtful?: readonly Position[];
   /** The missing disks that may hold writes which the ranges in `doubtful` lack. */
   readonly missing?: readonly DiskName[];
   /**
-   * True if a disk in `missing` was left out of the last restore from snapshots. That disk is
-   * outdated, so attaching it again will not end the doubt about lost writes.
+   * True if an empty disk took the place of a disk in `missing` at the last restore from snapshots.
+   * The missing disk's records are outdated, so attaching it again will not bring them back.
    */
   readonly lacksSnapshots?: boolean;
 }

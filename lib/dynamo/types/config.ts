@@ -19,8 +19,8 @@ export interface FixedConfig {
 }
 
 /**
- * How a node that does not own a key chooses the owner to which it forwards a request (SOSP 2007,
- * sections 4.5, 5 and 6.4).
+ * How a node chooses the owner to which it forwards a request, usually for a key that the node does
+ * not own (SOSP 2007, sections 4.5, 5 and 6.4).
  */
 export type CoordinatorChoice = "first" | "random" | "fastest" | "least-loaded";
 export const COORDINATOR_CHOICES: readonly CoordinatorChoice[] = [
@@ -32,15 +32,16 @@ export const COORDINATOR_CHOICES: readonly CoordinatorChoice[] = [
 
 /**
  * When a replica acknowledges a write. With `commit`, it does so once the write is on its disk.
- * With `buffered`, it does so from memory, but the first peer to which the coordinator sends the
- * write still commits first (SOSP 2007, section 6.1).
+ * With `buffered`, it may do so from memory. But the first peer to which the coordinator sends the
+ * write, or the coordinator if N = 1, still commits first (SOSP 2007, section 6.1).
  */
 type Durability = "commit" | "buffered";
 export const DURABILITIES: readonly Durability[] = ["commit", "buffered"];
 
 /**
  * The replicas that a read asks. With `all`, a read asks N replicas, as in the paper. With
- * `quorum`, most reads ask only R replicas, and ask others when an answer is late or fails.
+ * `quorum`, most reads first ask only as many as they need, usually R. They ask others if, for
+ * example, an answer is late or fails.
  */
 type ReadFanoutChoice = "all" | "quorum";
 export const READ_FANOUTS: readonly ReadFanoutChoice[] = ["all", "quorum"];
@@ -61,19 +62,19 @@ export interface TunableConfig {
   readonly readRepair: boolean;
   /** If false, stand-ins still store hints but never deliver them. This is for experiments. */
   readonly hintedHandoff: boolean;
-  /** The time between a node's rounds of gossip; 0 turns gossip and failure detection off. */
+  /** The base time between a node's gossip rounds; 0 turns gossip and failure detection off. */
   readonly gossipIntervalMs: number;
   /** True if the gossip interval shrinks after a change, and grows while nothing changes. */
   readonly adaptiveGossip: boolean;
   readonly phiThreshold: number;
   readonly phiWindow: number;
-  /** The most hints that a node holds. A stand-in at the limit refuses, and the next is asked. */
+  /** A node with at least this many hints refuses new ones. Another stand-in may then be asked. */
   readonly hintsMax: number;
-  /** The age at which a hint whose target is still down is delivered to another owner instead. */
+  /** The age after which a hint whose target is still down may go to another owner instead. */
   readonly hintTtlMs: number;
   /** The time between a node's attempts to deliver its hints. */
   readonly handoffIntervalMs: number;
-  /** The time between a node's anti-entropy exchanges, each with one peer; 0 turns them off. */
+  /** The time between a node's periodic anti-entropy exchanges; 0 turns its anti-entropy off. */
   readonly antiEntropyIntervalMs: number;
   /**
    * The time between scrubs, each of which checks one range on the disk against its Merkle tree.
@@ -81,11 +82,12 @@ export interface TunableConfig {
    */
   readonly scrubIntervalMs: number;
   /**
-   * The age that a tombstone must reach before it is reaped. While reaping is on, no request may
-   * have a longer timeout, so a key's history is not reaped while a client waits for its write.
+   * The age that a tombstone must reach before it is reaped, if clocks are right. While reaping is
+   * on, no request may have a longer timeout, so a write is not deleted and reaped while its client
+   * still waits.
    */
   readonly tombstoneGraceMs: number;
-  /** The time between a node's searches of its disk for tombstones; 0 turns reaping off. */
+  /** The time between a node's searches of its disk for tombstones to reap; 0 turns them off. */
   readonly reapIntervalMs: number;
   /** The most keys that one anti-entropy exchange repairs at once. */
   readonly antiEntropyKeysMax: number;
@@ -96,7 +98,7 @@ export interface TunableConfig {
   readonly storageSlowMs: number;
   /** The most hints that a node sends to one target at once. */
   readonly handoffSendMax: number;
-  /** The most hints that a node receives at once, from all stand-ins together. */
+  /** The most deliveries of hints that a node accepts at once, from all stand-ins together. */
   readonly handoffReceiveMax: number;
   /** The most ranges that a node copies from other nodes at once. */
   readonly transfersMax: number;
@@ -104,15 +106,21 @@ export interface TunableConfig {
   readonly transferKeysMax: number;
   /** The most requests of its own clients that a node serves at once. Further requests get 503. */
   readonly requestsMax: number;
-  /** A node refuses requests while requests and repairs hold at least this many value bytes. */
+  /**
+   * A node refuses clients' requests, forwarded ones included, while its open requests and
+   * background work hold at least this many bytes of values.
+   */
   readonly requestBytesMax: number;
-  /** A write is refused (409) if it would raise a key's number of siblings above this limit. */
+  /**
+   * A coordinator refuses a write (409) that would raise a key's number of siblings above this
+   * limit. Merging the copies of replicas can still exceed the limit.
+   */
   readonly siblingsMax: number;
-  /** `/status` warns of keys that have at least this many siblings. */
+  /** `/status` warns of keys that had at least this many siblings after a change in this run. */
   readonly siblingsWarn: number;
   /**
-   * A write is refused if it would raise the total bytes of a key's siblings above this limit. A
-   * write that leaves only one version is exempt.
+   * A coordinator refuses a write that would raise the total bytes of a key's siblings above this
+   * limit. A write that leaves only one version is exempt.
    */
   readonly siblingBytesMax: number;
 }
@@ -130,7 +138,7 @@ export const VALUE_BYTES_MAX = 1_048_576;
 export const NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 export const NAME_RULE = "1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit";
 
-/** The default of every setting except `patienceMs`, which defaults to `timeoutMs` / 4. */
+/** The default settings. R and W default to at most N, and `patienceMs` to `timeoutMs` / 4. */
 const DEFAULTS: Omit<ClusterConfig, "patienceMs"> = {
   cluster: "dynamo",
   n: 3,
@@ -282,7 +290,7 @@ export function timeoutMsMax({ tombstoneGraceMs, reapIntervalMs }: TunableConfig
   return reapIntervalMs === 0 ? TIMEOUT_MS_MAX : Math.min(TIMEOUT_MS_MAX, tombstoneGraceMs);
 }
 
-/** Returns the fixed settings. A node refuses to start if they differ from those it has stored. */
+/** Returns the fixed settings. A node refuses to start if a flag contradicts its cluster's. */
 export function fixedPart(config: ClusterConfig): FixedConfig {
   const { cluster, n, partitioning, partitions, tokensPerNode, mode } = config;
   return { cluster, n, partitioning, partitions, tokensPerNode, mode };
