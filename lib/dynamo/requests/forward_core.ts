@@ -94,9 +94,9 @@ export class ForwardCore {
 
 /** What a node knows about its peers when it chooses a coordinator among them. */
 export interface PeerView {
-  /** Returns the number of this node's unanswered calls to the peer. */
+  /** Returns the number of calls to the peer whose answers this node still waits for. */
   load(node: NodeId): number;
-  /** Returns how long the peer's last answer to a read took; undefined before the first answer. */
+  /** Returns how long the peer last took in a read that this node coordinated; else undefined. */
   lastReadUs(node: NodeId): Micros | undefined;
 }
 
@@ -134,8 +134,8 @@ export function rankCoordinators(
 }
 
 /**
- * A forwarded write that this node has admitted. `reply` is null until the write has an outcome,
- * and `waiting` holds the ids of the peer requests that wait for that outcome.
+ * A forwarded write that this node remembers. `reply` is null until the write has an outcome, which
+ * may be a refusal. `waiting` holds the ids of the peer requests that wait for that outcome.
  */
 interface Known {
   readonly waiting: number[];
@@ -160,7 +160,7 @@ interface Sender {
 }
 
 type ForwardDecision =
-  /** The forwarded write is new, and this node should coordinate it. */
+  /** The forwarded write is new. This node must coordinate it or refuse it. */
   | { readonly kind: "new" }
   /** The request duplicates a write that is under way, and will get that write's reply. */
   | { readonly kind: "waiting" }
@@ -170,9 +170,9 @@ type ForwardDecision =
 /**
  * Remembers forwarded writes and their replies, so that a duplicate message does not write twice.
  *
- * A write is remembered for as long as it may run. After that, only the highest forgotten sequence
+ * A write is remembered until well after its timeout. Then only the highest forgotten sequence
  * number of each sender is kept. That number is enough to refuse a duplicate that the network has
- * delayed for hours.
+ * delayed for hours. Nothing of this survives a restart of this node.
  */
 export class KnownForwards {
   private readonly senders = new Map<string, Sender>();
@@ -244,7 +244,7 @@ export class KnownForwards {
     if (incarnation !== floor) this.dropOutdated();
   }
 
-  /** Forgets each earlier run of a restarted peer, once none of its writes is remembered. */
+  /** Forgets a restarted peer's old run once all its writes, and one of a later run, are gone. */
   private dropOutdated(): void {
     for (const [name, sender] of this.senders) {
       if (this.isOutdated(sender) && sender.known.size === 0) this.senders.delete(name);

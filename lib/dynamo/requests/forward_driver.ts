@@ -165,9 +165,10 @@ export class ForwardDriver {
   }
 
   /**
-   * Tries another coordinator for a get whose coordinator is late. A write is never repeated here,
-   * because the late coordinator may still be writing. A sloppy get skips candidates that are
-   * overdue or believed down, and this node coordinates the get if none is left.
+   * Tries another coordinator for a get whose coordinator is late, unless an overload forbids that.
+   * A write is never repeated here, because the late coordinator may still be writing. A sloppy get
+   * skips candidates that are overdue or believed down. If none is left, this node coordinates the
+   * sloppy get, or fails it if this node is not a member.
    */
   onPatienceOver(conversation: Conversation, forward: ForwardCore): void {
     if (forward.request.method !== "get" || !this.mayRepeat(forward)) return;

@@ -2,8 +2,8 @@
  * Merges the replies to one read, and decides when the read has succeeded or failed (SOSP 2007,
  * sections 4.5 and 5). `Reads` does the sending.
  *
- * The coordinator asks the first N healthy nodes, and answers the client with the merge of the
- * first R replies. It then waits for the remaining replies, to find stale replicas for read repair.
+ * Normally the coordinator asks the first N healthy nodes, and answers the client with the merge of
+ * the first R replies. It then waits for the other replies, to find stale replicas for read repair.
  */
 import type { Place, Placement } from "../ring/placement.ts";
 import type { ClientRequest, ReadReply } from "../types/client_messages.ts";
@@ -76,7 +76,7 @@ export class GetCoordinator {
       this.surePrimaries >= this.primariesNeeded;
   }
 
-  /** The replies that do not count towards R, because their replicas may lack values of the key. */
+  /** The replies that do not count towards R because their senders warn that they may lack data. */
   get inconclusive(): InconclusiveAnswers {
     return inconclusiveAnswers(this.responses, this.merged, this.purpose);
   }
@@ -87,8 +87,9 @@ export class GetCoordinator {
   }
 
   /**
-   * How many primaries must reply: PR, but at least one if the read has found no version or the
-   * range's data is lost. Stand-ins alone cannot show that a key is absent.
+   * How many primaries must reply: PR, but at least one if the read has found no version, or if a
+   * reply does not count because the range's data may be lost. Stand-ins alone cannot show that a
+   * key is absent.
    */
   get primariesNeeded(): number {
     return Math.max(this.options.pr, this.merged.length === 0 || this.inconclusive.isLost ? 1 : 0);
@@ -100,11 +101,11 @@ export class GetCoordinator {
       .filter((node) => !this.late.includes(node) && !this.suspects.includes(node));
   }
 
-  /** True if the read should fail, because too few replicas can still reply for it to succeed. */
+  /** True if the read should fail now, usually because too few replicas can still reply. */
   get hopeless(): boolean {
     const { answered, pending } = this.responses;
-    // If the range's data is lost, fail without waiting for late or suspected replicas, so that the
-    // client can go on to write the key at once.
+    // If a reply does not count because the range's data may be lost, do not wait for late or
+    // suspected replicas. The client can then go on to write the key at once.
     return pending === 0 || (this.inconclusive.isLost && this.awaited().length === 0)
       ? !this.enough
       : answered + pending < this.options.r || this.lacksPrimaries;

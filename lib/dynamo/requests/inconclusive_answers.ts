@@ -2,8 +2,8 @@
  * Decides which replies to a read do not count towards R.
  *
  * A read concludes that a key is absent when R replicas have no value. That is sound only if each
- * of them would still have a value that it was sent. A replica that cannot promise this adds a
- * caveat to its reply. Whether the caveat matters depends on what the whole read has found.
+ * of them would still have a value that it was sent. A replica that cannot promise this refuses the
+ * read, or adds a caveat to its reply. Whether a caveat matters depends on what the read has found.
  */
 import type { NodeId } from "../types/ids.ts";
 import type { Caveat } from "../types/records.ts";
@@ -24,7 +24,7 @@ const NONE: InconclusiveAnswers = { nodes: [], primaries: 0, isLost: false, isDa
 
 /**
  * Returns the replies that do not count towards R, given `merged`, the merge of all replies so far.
- * Each caveat has its own rule:
+ * Of a non-owner's caveats, only `lost` is considered. Each caveat has its own rule:
  *
  * - `full`: the replica's disk is full, so it may have refused the key. The reply counts if the
  *   read has found a value.

@@ -2,10 +2,11 @@
  * Counts the acknowledgements of one write, and decides when the write has succeeded or failed
  * (SOSP 2007, section 4.5). `Writes` does the storing and sending. A delete writes a tombstone.
  *
- * The coordinator commits the write and, at the same time, sends it to the other N − 1 replicas.
- * The client is answered when W nodes have acknowledged and the coordinator's own commit has ended.
- * With `buffered` durability and N > 1, that commit counts as ended once the write is in memory.
- * The coordinator is one of the W nodes, unless its disk has failed (`failed_disk.ts`).
+ * The coordinator commits the write and, usually at the same time, sends it to the other N − 1
+ * replicas. The write succeeds when W nodes, PW of them primaries, have acknowledged and the
+ * coordinator's own commit has ended. With `buffered` durability and N > 1, that commit counts as
+ * ended once the write is in memory. The coordinator is one of the W nodes, unless its disk has
+ * failed (`failed_disk.ts`).
  *
  * Replicas get *all* siblings of the key, not only the new version. A replica that learns of the
  * dot (a, 5) must also learn what became of (a, 4), because a clock entry covers all lower dots.
@@ -28,7 +29,7 @@ export class PutCoordinator {
   readonly responses: ReplicaResponses;
   /**
    * The context that the client gets if the write succeeds. Null until the coordinator's own commit
-   * has ended; with `buffered` durability, until the write is applied in memory.
+   * has ended; with `buffered` durability and N > 1, until the write is applied in memory.
    */
   replyContext: CausalContext | null = null;
   /** The key's siblings after the write, as sent to the replicas. Empty until sending begins. */

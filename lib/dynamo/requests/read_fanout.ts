@@ -1,7 +1,7 @@
 /**
- * Adds `readFanout: quorum` to the paper's reads. Such a read asks only as many replicas as it
- * needs, the fastest first, and asks more if they fail or are late. Cassandra calls these ideas the
- * dynamic snitch and speculative retry.
+ * Adds `readFanout: quorum` to the paper's reads. Such a read usually asks only as many replicas as
+ * it needs, preferring fast ones, and asks more if they fail or are late. Cassandra calls these
+ * ideas the dynamic snitch and speculative retry.
  *
  * The read chooses the same N nodes as a read that asks all, and counts replies by the same rules.
  * It only holds some calls back, in its *reserve*. To the protocol, a call that is held back looks
@@ -18,8 +18,8 @@ import { Reads } from "./reads.ts";
 /** About one read in this many asks all N replicas, to find stale ones and measure slow ones. */
 const READS_PER_FULL_READ = 32;
 /**
- * The least wait before a reply is late, unless `patienceMs` or the timeout is too short for that.
- * A shorter wait would mostly measure timer jitter.
+ * The least wait for a slow replica before a read asks another, unless `patienceMs` or the timeout
+ * is too short for that. A shorter wait would mostly measure timer jitter.
  */
 const LATE_US_MIN = 2_000;
 
@@ -60,7 +60,7 @@ export class ReadFanout extends Reads {
     super.onProgress(conversation, get);
   }
 
-  /** Asks as many further replicas as the read needs, and sets the deadline for their replies. */
+  /** Asks as many further replicas as the read needs. If any are left, sets when to ask more. */
   private askReserve(conversation: Conversation, get: GetCoordinator): void {
     const { reserve } = get;
     if (reserve === null) return;
@@ -106,7 +106,8 @@ export class ReadFanout extends Reads {
   /**
    * Returns how long the read waits before it asks the replica `next` too: the time after which the
    * slowest awaited peer is late, or that of `next` if it is shorter or no peer is awaited. The
-   * wait is capped so that all remaining replicas can be asked within `patienceMs`.
+   * wait is raised to `LATE_US_MIN`, and then capped at a share of `patienceMs`, to leave time for
+   * asking the remaining replicas.
    */
   private lateAfterUs(get: GetCoordinator, next: Place): Micros {
     const ofNext = this.usualUs(next.node);
@@ -121,7 +122,7 @@ export class ReadFanout extends Reads {
     return this.node.conversations.readLatency(peer)?.lateAfterUs ?? Infinity;
   }
 
-  /** Takes the time that the read has waited for the replica as a sample of its latency. */
+  /** Under `readFanout: quorum`, takes the read's wait for the replica as a latency sample. */
   private noteWait(get: GetCoordinator, replica: NodeId): void {
     if (this.node.config.readFanout === "all") return;
     const { now } = this.node.out;
@@ -139,7 +140,10 @@ export class ReadFanout extends Reads {
     super.onReply(conversation, get, from, reply);
   }
 
-  /** Counts a failure as a very slow reply, so that a replica that refuses does not rank first. */
+  /**
+   * Handles a replica's failure. Under `readFanout: quorum`, the failure also counts as a very slow
+   * reply, so that later reads prefer other replicas.
+   */
   protected override onFailed(...failure: Parameters<Reads["onFailed"]>): void {
     const [, , replica] = failure;
     const { config } = this.node;
@@ -152,7 +156,10 @@ export class ReadFanout extends Reads {
   }
 }
 
-/** True if the replies so far, together with those that the read awaits, would meet its quorum. */
+/**
+ * True if the replies so far, together with those that the read awaits, would meet its quorum.
+ * Empty replies that stand-ins have sent are left out.
+ */
 function isCovered(get: GetCoordinator): boolean {
   const { responses } = get;
   const awaited = get.awaited();

@@ -11,11 +11,11 @@ const NEWEST = 1 / 8;
  * a fixed weight one slow answer would count against the peer for a long time.
  */
 const OUTDATED_US = 1_000_000;
-/** An answer is late when it takes longer than the mean plus this many deviations. */
+/** An answer is unusually slow if it takes longer than the mean plus this many deviations. */
 const DEVIATIONS = 4;
 
 export class ReadLatency {
-  /** The mean latency. 0 before the first sample, so that an unmeasured peer is asked first. */
+  /** The mean latency. 0 before the first sample, so that an unmeasured peer ranks as fastest. */
   meanUs: Micros = 0;
   private deviationUs: Micros = 0;
   private sampledAt: Micros | null = null;
@@ -33,7 +33,7 @@ export class ReadLatency {
     this.meanUs += weight * (tookUs - this.meanUs);
   }
 
-  /** How long an answer may take before it is late; infinite before the first sample. */
+  /** The time after which an answer is unusually slow; infinite before the first sample. */
   get lateAfterUs(): Micros {
     return this.sampledAt === null ? Infinity : this.meanUs + DEVIATIONS * this.deviationUs;
   }

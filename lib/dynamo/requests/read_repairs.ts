@@ -1,10 +1,10 @@
 /**
- * Read repair (SOSP 2007, section 5): when a read finds a stale replica, the coordinator sends that
+ * Read repair (SOSP 2007, section 5): when a read finds a stale primary, the coordinator sends that
  * replica the merged record.
  *
  * Until the replica has stored the record, every read of a popular key finds it stale again. A
- * repair for each read would load a slow replica even more. So at most one repair is under way for
- * each replica and key.
+ * repair for each read would load a slow replica even more. So a coordinator has at most one repair
+ * under way for each replica and key.
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -18,12 +18,15 @@ export class ReadRepair {
 }
 
 export class ReadRepairs {
-  /** The repairs that are under way, each as the string `node/key`. */
+  /** The repairs of peers' copies that are under way, each as the string `node/key`. */
   private readonly underWay = new Set<string>();
 
   constructor(private readonly node: NodeContext) {}
 
-  /** Sends a read's merged siblings to a stale replica. The read's conversation must be open. */
+  /**
+   * Sends a read's merged siblings to a stale replica. The repair may be skipped, for example if
+   * too many are under way. The read's conversation must be open.
+   */
   repair({ id, key, merged: siblings }: GetCoordinator, to: NodeId): void {
     const { node } = this;
     const { era } = node.conversations.get(id) as Conversation;
@@ -61,9 +64,7 @@ export class ReadRepairs {
     return true;
   }
 
-  /**
-   * Ends a repair, whatever its outcome. The next read that finds the replica stale tries again.
-   */
+  /** Ends a repair, whatever its outcome. A later read may repair the same copy again. */
   end({ id, key, to }: ReadRepair): void {
     this.node.conversations.end(id);
     this.underWay.delete(`${to}/${key}`);

@@ -55,7 +55,10 @@ export class Reads {
     this.conclude(get);
   }
 
-  /** Asks the first N healthy nodes of the preference list; in a strict read, the N owners. */
+  /**
+   * Asks the first N healthy nodes of the preference list, and owners that seem down if there are
+   * too few. A strict read asks the owners. `ReadFanout` may hold some of the calls back.
+   */
   protected askFirst(conversation: Conversation, get: GetCoordinator): void {
     for (const place of get.placement.first(this.node.liveness.health)) {
       this.ask(conversation, get, place);
@@ -78,7 +81,8 @@ export class Reads {
 
   /**
    * Asks another node in place of `from`, which has failed, is late, or has a full disk. Returns
-   * false if there is no such node, or if the read is already decided.
+   * false if there is no such node, or if the read is already decided. `ReadFanout` may hold the
+   * call back.
    */
   private replace(
     conversation: Conversation,
@@ -105,8 +109,8 @@ export class Reads {
       );
     }
     this.onProgress(conversation, get);
-    // If only replicas that are believed down are left, fail the read before its timeout, so that
-    // the client can try a node on the other side of a partition.
+    // If each replica left is believed down, and already was when asked, fail the read before its
+    // timeout, so that the client can try a node on the other side of a partition.
     if (get.repliedAt === null && this.waitsInVain(get)) this.fail(conversation, get);
     return silent;
   }
@@ -175,9 +179,9 @@ export class Reads {
   }
 
   /**
-   * Counts this node's own record as a reply, if the disk is trusted not to lack writes. If that
-   * trust came only during the load, the record may have been read before the disk got its data
-   * back from the other owners, and is loaded again.
+   * Counts this node's own record as a reply, unless the disk may not serve the read, as when it is
+   * a replacement that is still being filled. If the disk became usable only during the load, the
+   * record may have been read before the disk got its data back, and is loaded again.
    */
   onOwnRead(
     conversation: Conversation,
@@ -226,7 +230,7 @@ export class Reads {
     this.node.requests.finish(conversation, { status: "error", error });
   }
 
-  /** Ends a read once no reply is pending or its time is up, and repairs the stale replicas. */
+  /** Ends a read once no reply is pending or its time is up. Starts read repair, if enabled. */
   private conclude(get: GetCoordinator): void {
     if (this.node.config.readRepair) {
       for (const node of get.stale()) this.repairs.repair(get, node);
