@@ -42,7 +42,7 @@ export class IdTable<T> {
     this.ids[slot] = id;
     this.distanceMax = Math.max(this.distanceMax, (slot - id) & (this.ids.length - 1));
     this.count++;
-    // At least a quarter of the slots stay free, so that every search soon reaches a free slot.
+    // At least a quarter of the slots stay free, since only a free slot ends a failing search.
     if (this.count > this.ids.length - (this.ids.length >> 2)) this.grow();
     return true;
   }

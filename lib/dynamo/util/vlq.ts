@@ -4,7 +4,7 @@
  * The lowest bit of a number's first character is the sign, so -15 to 15 take one character.
  */
 const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-/** The value of each Base64 digit by its character code; -1 for any other character. */
+/** The value of each Base64 digit by its character code; -1 for other ASCII characters. */
 const VALUES: readonly number[] = Array.from(
   { length: 128 },
   (_, code) => DIGITS.indexOf(String.fromCharCode(code)),

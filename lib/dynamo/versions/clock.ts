@@ -19,7 +19,10 @@ import { compareText } from "../util/compare.ts";
  */
 export type Actor = string;
 
-/** Names one write of a key: the n-th that the actor made to that key. Counters start at 1. */
+/**
+ * Names one write of a key: the n-th that the actor made to that key. Counters start at 1. In
+ * `vector-clock` mode, an actor may repeat a dot after its clock entry was truncated away.
+ */
 export type Dot = readonly [actor: Actor, counter: number];
 
 /** A clock entry. Only `vector-clock` mode sets `stampUs`, the time of the actor's last write. */

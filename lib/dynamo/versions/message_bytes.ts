@@ -1,4 +1,4 @@
-/** Counts the bytes of the values in a message, which take nearly all of the message's memory. */
+/** Estimates a message's size from the bytes of its values. Keys and clocks are not counted. */
 import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
 import { base64Bytes, valueBytes } from "./value_bytes.ts";
 

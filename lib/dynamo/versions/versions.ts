@@ -6,7 +6,7 @@
  * - `dvv` (dotted version vectors): each version has its own dot, and a clock of what its writer
  *   had seen. A version is obsolete if another version's writer had seen its dot. This mode is
  *   exact: concurrent writes stay siblings even if they had the same coordinator, and superseded
- *   versions are dropped.
+ *   versions are dropped, unless a context has exceeded {@link DETACHED_DOTS_MAX}.
  * - `vector-clock` (the paper's mode): versions are compared by their clocks alone. A coordinator's
  *   counter cannot tell two concurrent clients apart, so their versions share a clock, and siblings
  *   multiply. Clocks are truncated, as in section 4.4.
@@ -32,7 +32,10 @@ import {
 export type VersionMode = "dvv" | "vector-clock" | "lww";
 export const VERSION_MODES: readonly VersionMode[] = ["dvv", "vector-clock", "lww"];
 
-/** The most entries in a clock in `vector-clock` mode. The paper suggests 10 (section 4.4). */
+/**
+ * The number of entries to which a coordinator truncates a new clock in `vector-clock` mode. The
+ * paper suggests 10 (section 4.4). The clock of a context or of an imported version may be longer.
+ */
 export const CLOCK_ENTRIES_MAX = 10;
 
 /** The most dots that a context may hold outside its clock. `withDot` drops any excess. */
@@ -86,7 +89,10 @@ export const EMPTY_CONTEXT: CausalContext = { clock: EMPTY_CLOCK, stampUs: 0 };
 /** A put or a delete, as its coordinator applies it to the key's siblings. */
 export interface Write {
   readonly actor: Actor;
-  /** What the writing client has seen; {@link EMPTY_CONTEXT} if the client sent no context. */
+  /**
+   * What the writing client has seen. A put without a context gets {@link EMPTY_CONTEXT}. A delete
+   * without a context gets the context of a read that its coordinator makes first.
+   */
   readonly context: CausalContext;
   readonly value: string | null;
   readonly contentType: string;
@@ -110,8 +116,8 @@ export interface Versioning {
   write(siblings: Siblings, write: Write): Written;
   /**
    * Returns the versions of `a` and `b` that no version of either supersedes. Merging is
-   * commutative, idempotent and, unless `withDot` has dropped dots, associative. So replicas
-   * converge in any order of messages.
+   * commutative, idempotent and associative, so replicas converge in any order of messages. But the
+   * order can matter once `withDot` or `truncateClock` has dropped part of a version's history.
    */
   merge(a: Siblings, b: Siblings): Siblings;
 }
@@ -170,7 +176,8 @@ const vectorClock: Versioning = {
   merge(a, b) {
     const added = b.filter((version) => !a.some((other) => sameVersion(other, version)));
     if (added.length === 0) return a;
-    // No sibling supersedes another of the same record, so only compare `a` against `b`.
+    // Siblings of one record normally do not supersede each other, so only compare `a` against `b`.
+    // The exception is a write whose own clock entry was truncated away: see `truncateClock`.
     return sorted([...withoutEarlier(a, added), ...withoutEarlier(added, a)]);
   },
 };
@@ -372,8 +379,9 @@ function sorted(versions: Version[]): Siblings {
 
 /**
  * Returns the siblings without their *past*: their clocks and detached dots. A version's past
- * serves only to supersede older versions. So call this only when no older version of the key
- * exists anywhere: see "Reaping tombstones" in docs/design.md.
+ * supersedes older versions, so call this only when no older copy of the key can still be merged:
+ * see "Reaping tombstones" in docs/design.md. The past also holds the counters that actors have
+ * used, so the caller must write the key under a new actor afterwards, or a dot could repeat.
  */
 export function withoutPast(siblings: Siblings): Siblings {
   return siblings.map(({ value, contentType, dot, stampUs }) => (
