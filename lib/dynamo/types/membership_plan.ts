@@ -18,7 +18,7 @@ export type MembershipAct =
 export interface Newcomer {
   readonly member: Member;
   readonly dataId?: string;
-  /** What the directory has recorded about itself; absent when it never belonged to a member. */
+  /** Whether the directory may lack data, as it last saved; absent if it never saved that. */
   readonly condition?: DiskCondition;
 }
 
@@ -47,8 +47,8 @@ export interface MembershipPlan {
   readonly act: MembershipAct;
   readonly moves: readonly RangeMove[];
   /**
-   * The cost of a forced removal: the number of ranges whose data no other owner has, and their
-   * share of the ring. Absent if no range would be lost.
+   * The cost of a forced removal: the number of ranges that may lose their data, because every
+   * other owner was removed or is refilling its disk, and their share of the ring. Absent if none.
    */
   readonly lost?: { readonly ranges: number; readonly share: number };
   readonly balance: {

@@ -14,13 +14,16 @@ export type Observation =
     readonly key: string;
     readonly outcome: "ok" | "absent" | ErrorReply["error"]["code"];
     /**
-     * The time until the client was answered, in µs. The observation itself is emitted later if the
-     * coordinator still waits for some replicas.
+     * The time from when this node began to coordinate the request until it answered, in µs. The
+     * observation itself is emitted later if the coordinator still waits for some replicas.
      */
     readonly tookUs: number;
     /** The request's R or W. With PR or PW, the coordinator may wait for more answers. */
     readonly needed: number;
-    /** All replicas that were asked, including those that answered after the client's reply. */
+    /**
+     * All replicas that were asked, including those that answered after the client's reply. Empty
+     * if the host has no reader for these details (`EffectSink.isWatched`).
+     */
     readonly replicas: readonly ReplicaTrace[];
   }
   | { readonly type: "forward"; readonly key: string; readonly to: NodeId }
@@ -59,22 +62,28 @@ export type Observation =
   }
   /** A scrub has found `wrong` leaves of a range's Merkle tree that disagree with the disk. */
   | { readonly type: "scrub"; readonly range: number; readonly wrong: number }
-  /** A refill has begun, because this node's disk was replaced or rolled back. */
+  /**
+   * A refill, in which this node copies all its ranges again, has begun or has resumed after a
+   * restart. The node's disk counts as replaced or rolled back.
+   */
   | { readonly type: "recovering"; readonly cause: RecoveryCause }
-  /** A refill has ended: this node has copied all its ranges from their other owners. */
+  /**
+   * A refill has ended: this node has copied all its ranges from their remaining other owners. A
+   * range that none of those owners had in full may still lack data.
+   */
   | { readonly type: "caught-up" }
   /** An operator has accepted the loss of data in this number of ranges. */
   | { readonly type: "loss-accepted"; readonly ranges: number }
   /**
-   * This node runs on a data directory with which it was once removed. The node serves nothing, and
-   * must be started on an empty directory.
+   * This node is a member again, but runs on a data directory with which it was once removed. The
+   * node serves nothing, and must be started on an empty directory.
    */
   | { readonly type: "old-directory" }
   /**
-   * This node's disk is from before the last reaping, or was left out of a restore, so the node
-   * serves nothing. `refillable` is true if each of the node's ranges has another owner with a
-   * complete disk. The host may then set the disk aside and start on an empty one. Otherwise an
-   * operator must decide.
+   * This node's disk is so old that it may hold values whose tombstones were reaped, or was left
+   * out of a restore, so the node serves nothing. `refillable` is true if each of the node's ranges
+   * has another owner with a complete disk. The host may then set the disk aside and start on an
+   * empty one. Otherwise an operator must decide.
    */
   | { readonly type: "disk-outdated"; readonly refillable: boolean; readonly reason: string }
   /**
@@ -94,14 +103,20 @@ export type Observation =
     readonly keys: number;
     readonly tookUs: Micros;
   }
-  /** This node, which is in charge of the range's list of owners, has changed an owner. */
+  /**
+   * This node, which is in charge of the range's list of owners, has added, replaced or dropped an
+   * owner. Not emitted when a removed owner is dropped without a successor.
+   */
   | {
     readonly type: "range-moved";
     readonly range: number;
     readonly from: NodeId | null;
     readonly to: NodeId | null;
   }
-  /** This node has reaped the key's tombstone, with the agreement of every member. */
+  /**
+   * This node has reaped the key's tombstone, with the agreement of every member. Only the owner
+   * that began the reaping emits this observation.
+   */
   | { readonly type: "reaped"; readonly key: string }
   /**
    * A damaged record was replaced with a good copy. If no copy was found, `isLost` is true and the

@@ -24,9 +24,9 @@ export type PeerRequest = Timed & Question;
 
 /**
  * The timeline of a message's sender identifies the last restore of all disks from snapshots, by
- * the era with which that restore began. The field is absent if there was no restore. `Outbox` adds
- * the field, and `recovery/timelines.ts` keeps a node from learning anything from an earlier
- * timeline.
+ * the era with which that restore began. The field is absent if the sender's membership records no
+ * restore. `Outbox` adds the field, and `recovery/timelines.ts` keeps a node from learning anything
+ * from an earlier timeline.
  */
 export interface Timed {
   readonly timeline?: number;
@@ -49,7 +49,7 @@ export type Question =
     readonly forDelete?: true;
     /**
      * Set by anti-entropy, transfers and the repair of damaged records, whose reads count for no
-     * quorum. The callee then answers even if it is no owner or its disk is not trusted, and
+     * quorum. The callee then need not be an owner or have a disk that is trusted for reads, and
      * includes versions that it has sent to peers but is still storing.
      */
     readonly purpose?: "repair";
@@ -63,8 +63,9 @@ export type Question =
     readonly method: "replica.put";
     readonly key: string;
     /**
-     * All siblings that the caller has of the key. A single version is never sent alone, because
-     * its clock could cover a sibling that the callee has not seen (`versions/clock.ts`).
+     * All siblings of the key that the caller has stored or read. A version is never sent without
+     * its siblings, because its clock could cover a sibling that the callee has not seen
+     * (`versions/clock.ts`).
      */
     readonly siblings: Siblings;
     readonly purpose: "replicate" | "repair" | "handoff";
@@ -81,7 +82,8 @@ export type Question =
      * read `siblings`; absent for era 0.
      *
      * Invariant: `era` is never later than the era in which the record was read, however late the
-     * record is sent. Old copies expire by this era: see "Reaping tombstones" in docs/design.md.
+     * record is sent. The one exception is an import, which a node sends to itself. Old copies
+     * expire by `era`: see "Reaping tombstones" in docs/design.md.
      *
      * - If the callee is at most one era ahead of `era`, the record is recent enough to be stored.
      * - If the callee is two or more eras ahead, it refuses with `too-late`, because the record may
@@ -108,7 +110,10 @@ export type Question =
    * is, and `membership` is the version of the caller's durable membership.
    */
   | { readonly method: "gossip"; readonly digest: Digest; readonly membership: string }
-  /** Delivers the gossip states that the callee wanted, or an earlier life of the callee. */
+  /**
+   * Delivers the gossip states that the callee wanted, or another start (life) of the callee that
+   * the caller remembers.
+   */
   | { readonly method: "gossip.states"; readonly states: readonly StateLine[] }
   /**
    * A restarted node sends a boot check to ask what the callee remembers of its last start (its
@@ -122,8 +127,8 @@ export type Question =
     readonly membership: PartDigests;
     /**
      * The caller's durable era, the counter for reaping tombstones; absent for era 0. A callee
-     * whose disk is from an earlier start, and is two or more eras behind, suspects that its disk
-     * is an outdated backup (`recovery/disk_age.ts`).
+     * whose disk is from an earlier start, and is two or more eras behind, normally suspects that
+     * its disk is an outdated backup (`recovery/disk_age.ts`).
      */
     readonly era?: number;
     readonly doubts?: DoubtRecord;
@@ -133,8 +138,8 @@ export type Question =
   /**
    * Asks how far the callee has come in the restore from snapshots called `name`, for which the
    * caller waits. `digest` identifies the caller's view of the membership. `state` has the caller's
-   * own membership entry and its earlier restores, and all other entries only if the caller has
-   * left the cluster.
+   * earlier restores and its own membership entry, if saved, and all other saved entries only if
+   * the caller has left the cluster.
    */
   | {
     readonly method: "restore.check";
@@ -143,9 +148,9 @@ export type Question =
     readonly state: MembershipState;
   }
   /**
-   * Delivers entries of the membership. Without `parts`, the callee merges them and answers
-   * `stored`. With `parts`, `state` is all that the caller knows in those parts of the membership,
-   * and the callee answers with its own entries there that the caller did not send.
+   * Delivers entries of the membership, which the callee merges. Without `parts`, it answers
+   * `stored` at once. With `parts`, `state` is all that the caller has saved in those parts of the
+   * membership, and the callee answers with its own entries there that the caller did not send.
    */
   | {
     readonly method: "membership";
@@ -190,8 +195,8 @@ export type Question =
     readonly epoch: number;
   }
   /**
-   * Asks for the next version (epoch) of a range's list of owners, from the one owner that may
-   * write it. The `membership` reply has the new list, and is sent once that list is durable.
+   * Asks for the next version (epoch) of a range's list of owners, from the one node that may write
+   * it. The `membership` reply has the new list, and is sent once that list is durable.
    *
    * - With `sender` and `receiver`, the receiver replaces the sender as an owner, in the same slot.
    * - With only one of the two, that node is dropped from the owners or added to them.
@@ -219,7 +224,7 @@ export type Question =
    * A callee without such keys refuses if it has another `ringVersion`: a copy may be moving.
    */
   | { readonly method: "key.lookup"; readonly position: Position; readonly ringVersion: string }
-  /** Begins anti-entropy with the Merkle roots of the ranges that caller and callee both own. */
+  /** Asks the callee to compare the Merkle roots of ranges that both nodes own (anti-entropy). */
   | {
     readonly method: "tree.roots";
     /** The caller's `Ring.grid`. A callee with another grid refuses: its range numbers differ. */
@@ -259,10 +264,11 @@ export type Question =
     readonly keys: readonly KeyDigest[];
   }
   /**
-   * The second step of reaping tombstones. The callee adopts `era`, the cluster's counter for
-   * reaping, and answers once it is durable. `rounds` has the callee's own names for the batches of
-   * keys that are due, and may be empty. The callee objects to each of those keys that has changed,
-   * and marks the other tombstones.
+   * The second step of reaping tombstones. Unless it refuses, the callee adopts `era`, the
+   * cluster's counter for reaping, and answers once it is durable. `rounds` has the callee's own
+   * names for the batches of keys that are due, and may be empty. The callee objects to each of
+   * those keys that has changed or may be changing, and marks the other tombstones as ready to
+   * drop.
    */
   | {
     readonly method: "reap.mark";
@@ -271,9 +277,9 @@ export type Question =
     readonly rounds: readonly string[];
   }
   /**
-   * The last step of reaping tombstones, sent to the owners if no member has objected. For each
-   * record that still has the given digest, the callee deletes the tombstone or shortens the
-   * values' clocks.
+   * The last step of reaping tombstones, sent to the owners of the keys to which no member has
+   * objected. For each record that still has the given digest, the callee deletes the tombstone or
+   * shortens the values' clocks.
    */
   | { readonly method: "reap.drop"; readonly keys: readonly KeyDigest[] }
   | {
@@ -361,7 +367,7 @@ export type PeerReply =
      * The callee's stage in the restore of all nodes from snapshots.
      *
      * - `empty`: the callee has an empty disk, and so no snapshot to contribute.
-     * - `waits`: the callee was started with the restore's name, and does not serve yet.
+     * - `waits`: the callee takes part in this restore, and does not serve yet.
      * - `serves`: the callee has finished this restore, or a later restore that has overtaken it.
      */
     readonly stage: "empty" | "waits" | "serves";
@@ -378,7 +384,7 @@ export type PeerReply =
   | {
     readonly status: "roots";
     readonly differing: readonly number[];
-    /** The ranges in the `tree.roots` request that the callee does not own. */
+    /** The ranges in `tree.roots` that the callee does not own; empty if `rangesEach` was set. */
     readonly unknown: readonly number[];
   }
   /** Answers `tree.children` with the child hashes of each tree node; "" for an empty subtree. */

@@ -1,8 +1,8 @@
 import { digest64 } from "../util/digest.ts";
 
 /**
- * The core's only source of randomness. A run can be repeated by giving every replica a generator
- * in the same state (`lib/random/seeded.ts`).
+ * The core's only source of randomness. A replica repeats a run if it is given the same start, the
+ * same events, and a generator in the same state as before (`lib/random/seeded.ts`).
  */
 export interface Random {
   /** Returns the next 32 uniform bits, as an integer in 0 … 2^32 - 1. */

@@ -19,8 +19,8 @@ export interface StoredRecord {
   /** The record's hints, one for each node to which this node must deliver it. Never replicated. */
   readonly hintFor?: readonly Hint[];
   /**
-   * True if this record only marks a loss: the key's record was damaged, and no other owner had a
-   * copy. A mark has no siblings, and any version of the key replaces it.
+   * True if this record only marks a loss: the key's record was damaged, and no readable copy was
+   * found. A mark has no siblings, and any version of the key replaces it.
    */
   readonly isLost?: true;
 }
@@ -29,12 +29,12 @@ export interface StoredRecord {
  * The reason why a node's lack of a value does not prove that the key is absent.
  *
  * - `lost`: the key's range was never complete on the node's disk.
- * - `damaged`: the node's record was damaged, and has been given up.
+ * - `damaged`: the key's record was given up as damaged, here or where the range was copied from.
  * - `full`: the node has no record, and its disk refuses new keys, so it may have refused this key.
  */
 export type Caveat = "lost" | "damaged" | "full";
 
-/** A promise to deliver a record to a node that could not take it. */
+/** A promise to deliver a record to a node that seemed unable to take it. */
 export interface Hint {
   readonly node: NodeId;
   readonly since: Micros;
@@ -52,5 +52,8 @@ export interface KeyPlace {
   readonly position: Position;
 }
 
-/** A key, and the digest of the versions that a replica holds of the key. */
+/**
+ * A key, and the digest of the versions that a replica holds of the key. A reply to `range.keys`
+ * has the digest of no versions for a record that is damaged, or is sent but not yet stored.
+ */
 export type KeyDigest = readonly [key: string, hash: TreeHash];
