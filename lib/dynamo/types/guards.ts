@@ -25,11 +25,11 @@ export const GUARDS = [
   "absent-but-full",
   /** Keeps the empty disks of a lost range from making a key look absent. */
   "absent-but-lost",
-  /** Keeps a key whose record was damaged on all owners from looking absent. */
+  /** Keeps a key from looking absent when its record was damaged and no other copy was found. */
   "absent-but-damaged",
-  /** Keeps a damaged record from being replaced before every other owner has answered. */
+  /** Keeps a damaged record from being replaced before all peers asked for a copy have answered. */
   "rescue-incomplete",
-  /** Keeps a damaged record from being replaced while a write that counted it is in flight. */
+  /** Keeps a node from replacing a damaged record that a write it coordinates may have counted. */
   "rescue-during-put",
   /** Keeps a transfer from skipping a damaged record whose key is unreadable. */
   "key-unknown",
@@ -49,19 +49,25 @@ export const GUARDS = [
   "orphan-in-use",
 
   // Moving a range --------------------------------------------------------------------------------
-  /** Keeps a range's old owner from serving it after the new owner has made its final copy. */
+  /** Keeps a range's old owner from serving it during and after the new owner's final copy. */
   "fenced",
   /** Keeps a new owner's final copy from missing a write that the old owner is still storing. */
   "fence-during-write",
   /** Keeps a quorum from counting both a range's old and new owner, as only one keeps its copy. */
   "slot-counted",
-  /** Keeps a read from counting a former owner, which may lack writes or have dropped its copy. */
+  /** Keeps a read from counting a former owner as an owner: its copy may be stale or dropped. */
   "read-at-non-owner",
-  /** Keeps a listing from counting a former owner, which may lack some of the range's keys. */
+  /** Keeps a listing from counting a former owner as an owner: it may lack some of the keys. */
   "listed-at-non-owner",
-  /** Keeps a write from counting a former owner, which later reads do not ask. */
+  /**
+   * Keeps a write from counting a former owner as an owner, since later reads may not ask it. Also
+   * keeps a non-member from storing a hint, which the reaping of tombstones would miss.
+   */
   "write-at-non-owner",
-  /** Keeps a node from committing a delete if it gave the range up during the delete's read. */
+  /**
+   * Keeps a node from committing a delete under a strict quorum if it gave the range up during the
+   * delete's read.
+   */
   "commit-at-non-owner",
   /** Keeps a late request of a transfer from acting on a later list of owners. */
   "other-epoch",
@@ -94,9 +100,12 @@ export const GUARDS = [
   "disk-rolled-back",
   /** Keeps peers from forgetting a node's latest disk when the node restarts on a backup. */
   "life-unconfirmed",
-  /** Keeps a replica from answering a peer's read from a disk that may have lost writes. */
+  /** Keeps a client's read from counting a peer's disk if that disk may have lost writes. */
   "disk-untrusted",
-  /** Keeps a read from counting the coordinator's own disk if that disk may have lost writes. */
+  /**
+   * Keeps a read from counting the coordinator's own disk if that disk may have lost writes. A
+   * restarted node that no peer has answered may still serve a read with R = 1.
+   */
   "own-disk-untrusted",
   /** Keeps a listing of keys from counting a disk that may have lost writes. */
   "listed-disk-untrusted",
@@ -106,9 +115,15 @@ export const GUARDS = [
   "strict-read-alone",
   /** Keeps a node on an old or empty disk from serving a range that it has already given away. */
   "ranges-unknown",
-  /** Keeps a node that copies a range again from skipping an owner that may have a write. */
+  /**
+   * Keeps a node that copies a range again from skipping an owner that may have a write's only
+   * copy. Removed owners are skipped.
+   */
   "sources-left",
-  /** Keeps a node from refilling its disk from a restarted peer that may be on an old backup. */
+  /**
+   * Keeps a restarted node from supplying a range to a peer before its peers have had a chance to
+   * expose its disk as an old backup.
+   */
   "source-unconfirmed",
   /** Keeps a node that turns out to run on a backup from forgetting that peers lost disks too. */
   "backup-copied",
@@ -118,7 +133,7 @@ export const GUARDS = [
   "source-empty",
   /** Keeps a node from serving a range when its lost disk held a promise to stop serving it. */
   "fences-lost",
-  /** Keeps the possible loss of a write from going unreported when W disks have gone missing. */
+  /** Keeps a write's possible loss from going unreported when W disks (at least 2) are missing. */
   "disks-missing",
   /** Keeps a missing disk that returns from undoing a delete that was made without a context. */
   "delete-in-doubt",
@@ -185,7 +200,7 @@ export const GUARDS = [
   "restore-unsaved",
   /** Keeps a node from learning changes of members or range owners that a restore has undone. */
   "other-timeline",
-  /** Keeps a disk that was left out of a restore from going on serving. */
+  /** Keeps a used disk that was left out of a restore from going on serving. */
   "disk-abandoned",
 ] as const;
 

@@ -1,13 +1,16 @@
 /**
  * The core's internal sizes, limits and periods. Users cannot set them: a node process always has
- * these values. A simulated run has only a few dozen keys, and would never reach a second page or a
+ * these values. Most fuzzer runs have at most a few dozen keys, too few to reach a second page or a
  * full table, so the fuzzer draws other, mostly lower values, as FoundationDB does with its knobs.
  * No value of a knob may put data at risk.
  */
 export const KNOBS = {
   /** The most records in a page of the scans for Merkle trees, tombstones and orphaned copies. */
   pageRecords: 256,
-  /** The most records read for one answer in a transfer, a refill, anti-entropy or a listing. */
+  /**
+   * The most records read for one answer in a transfer, a refill or anti-entropy. An answer for a
+   * listing of keys may exceed this limit slightly.
+   */
   pageKeys: 512,
   pageHints: 64,
   /**
@@ -22,7 +25,7 @@ export const KNOBS = {
   deadlinesSweepMin: 1_024,
   /** The most forwarded writes that a node remembers in order to recognise duplicates. */
   forwardsMax: 65_536,
-  /** The most read repairs in flight. Further repairs are left to later reads or anti-entropy. */
+  /** The most read repairs in flight to peers. Others are left to later reads or anti-entropy. */
   readRepairsMax: 256,
   /** The most changes that may wait for one key. Further changes are refused. */
   changesPerKeyMax: 1_024,
@@ -40,7 +43,7 @@ export const KNOBS = {
   /** The most Merkle tree nodes whose children one `tree.children` call asks for. */
   treeNodesPerCall: 64,
   /**
-   * The number of neighbouring ranges that anti-entropy first compares by one combined root, if two
+   * The most neighbouring ranges that anti-entropy first compares by one combined root, if two
    * nodes share more than twice this many. If 65,536 ranges agree, only 256 hashes are sent.
    */
   groupRanges: 256,
@@ -51,8 +54,8 @@ export const KNOBS = {
   /** The search for tombstones stops while this many batches of them wait to be reaped. */
   reapRoundsMax: 64,
   /**
-   * A node that reaps tombstones waits at least this many request timeouts before it raises the era
-   * counter again. Records in transit expire after two eras, and those of open requests must not.
+   * A node that reaps tombstones waits at least this many `timeoutMs` before it raises the era
+   * counter again. Records in transit expire after two eras, and those of open requests should not.
    */
   timeoutsPerEra: 2,
   /**
@@ -61,13 +64,13 @@ export const KNOBS = {
    */
   watchedMax: 131_072,
   /**
-   * A member stops watching a key for changes after this many request timeouts. That is several
-   * times as long as reaping the key's tombstone takes.
+   * A member stops watching a key for changes after this many request timeouts. That is usually
+   * several times as long as reaping the key's tombstone takes.
    */
   timeoutsWatched: 64,
   /** Reaping shortens a value's clock once it has at least this many entries and extra dots. */
   pastMax: 32,
-  /** The most peers that are told of a membership change directly. Gossip reaches the others. */
+  /** The most peers that one announcement of a membership change goes to. The rest hear later. */
   toldMax: 64,
   /** The most calls to renew or change a list of owners that `RangeSender` has in flight. */
   advancesMax: 16,
@@ -75,7 +78,7 @@ export const KNOBS = {
   moveTickMs: 50,
   /** The time between recovery's retries, such as of unanswered questions about a node's disk. */
   recoveryTickMs: 250,
-  /** The time between a node's questions to its peers about ranges that may have lost data. */
+  /** The least time between a node's questions to peers about ranges that may have lost data. */
   pollEveryMs: 1_000,
   /** The least time between the periodic saves of the peers' counts of disk changes. */
   livesSavedEveryMs: 60_000,

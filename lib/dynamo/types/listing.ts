@@ -8,7 +8,10 @@ import type { NodeId } from "./ids.ts";
 export const PAGE_KEYS_DEFAULT = 1_000;
 export const PAGE_KEYS_MAX = 10_000;
 
-/** A client's request for one page of up to `limit` keys, from the position `start` on. */
+/**
+ * A client's request for one page of up to `limit` keys, from the position `start` on. Keys with
+ * the same MD5 stay on one page, even beyond the limit.
+ */
 export interface ListRequest extends RequestOptions {
   readonly method: "list";
   readonly prefix: string;
@@ -28,7 +31,7 @@ export interface ListReply {
 
 export interface ListedSlice extends Span {
   readonly answerers: readonly NodeId[];
-  /** True if this span of the listing may have further keys on a disk that was not read. */
+  /** True if this span may lack keys because disks are missing, or owners' disks are full. */
   readonly isInDoubt: boolean;
 }
 
@@ -56,7 +59,7 @@ export interface SliceReply {
   readonly examined: number;
   /** The nodes in the request's `owners` that the replica knows to be removed. */
   readonly removed: readonly NodeId[];
-  /** True if the replica's disk refuses new keys, so stand-ins may have keys that it lacks. */
+  /** True if the replica has peers and its disk refuses new keys, which stand-ins may then have. */
   readonly isFull: boolean;
   readonly isInDoubt: boolean;
 }
