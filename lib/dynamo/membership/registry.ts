@@ -203,9 +203,9 @@ export class Registry {
   }
 
   /**
-   * Returns true if the action is an answer to a peer, and then refuses the peer's request. Peers
-   * ask again, so keeping their requests would make the list of waiting actions grow while the disk
-   * fails.
+   * If an action that waits for a save is the answer to a peer, refuses the peer's request and
+   * returns true. Peers ask again, so keeping their requests would make the list of waiting actions
+   * grow while the disk fails.
    */
   private refuse(next: Afterwards): boolean {
     const { out, self } = this.node;

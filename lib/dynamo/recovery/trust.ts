@@ -199,9 +199,9 @@ function withOtherDisk(
   }
   // A lagging peer may report a loss for which this disk has already copied its ranges again.
   if (!("cause" in trust)) return wasKnown ? [trust] : [begun, "refill"];
-  // The disk is already copying its ranges again or has done so, and no new refill starts. During a
-  // refill, `replaced` follows the latest state of the lost disk that is reported, because the lost
-  // disk would be listed as missing in that state.
+  // The disk is already copying its ranges again or has done so, and no new refill starts. Until
+  // the refill ends, `replaced` keeps the latest report of the lost disk. A warning of possible
+  // data loss names the missing disk by that report, and a backup must not pass for that disk.
   const isLatest = isFilling(trust) && life !== null &&
     (trust.replaced === null || isLater(life, trust.replaced));
   if (isLatest) return [{ ...trust, replaced: life, olderThan }];

@@ -25,9 +25,10 @@
  * serve only to tell older copies from newer ones, and after the mark step no older copy exists. So
  * the drop step clears the past, provided that the key has not changed during the round.
  *
- * A drop also removes the actor that is stored with the record, so that no dot is issued twice. The
- * next write of the key may reuse that actor only if the write's context covers all the dots that
- * the actor issued for the key (`records/former_actors.ts`).
+ * A drop also removes the record's actor, the name under which this node numbers the key's writes.
+ * The next write usually takes a new actor, so that no two writes get the same name and number. It
+ * may reuse the old actor only if its context covers all of that actor's writes to the key
+ * (`records/former_actors.ts`).
  */
 import type { NodeContext } from "../node_context.ts";
 import { isDeleted } from "../records/stored_state.ts";

@@ -67,7 +67,10 @@ export class Placement {
     return this.places;
   }
 
-  /** Returns the role of a coordinator that owns the key. {@link first} records that role. */
+  /**
+   * Describes this node as a primary of the request, for a coordinator that owns the key. The node
+   * is not added to the chosen nodes here, because {@link first} adds all primaries.
+   */
   coordinatorInside(): Place {
     const slot = this.slotOf(this.self) ?? null;
     return { node: this.self, primary: true, standsInFor: null, slot };

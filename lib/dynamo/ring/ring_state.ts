@@ -46,7 +46,7 @@ export interface RingState {
    */
   readonly zoneRule?: ZoneRule;
   /**
-   * The present owners of each range, sorted by start, without `fenced`, `unsaved` or `filled`.
+   * The ranges with their present owners, sorted by start, without this node's private marks.
    * Until the membership first changes, the list is absent and the tokens determine the owners.
    * After a change, each range catches up with the tokens by replacing one owner at a time.
    */
@@ -73,16 +73,16 @@ export interface Segment {
    * part in no new client request as an owner of the range. Without the fence, a sender could
    * acknowledge a write after the receiver's last copy, and later reads could miss that write.
    *
-   * Invariant: only a register with a higher epoch clears `fenced`. Another register of the same
+   * Invariant: only a list of owners with a higher epoch clears `fenced`. Another list of the same
    * epoch does not, even if it names other owners. `requireSuccession` asserts this.
    *
    * - While the node serves the range, even during a receiver's first copy, `fenced` is absent.
    * - The sender sets `fenced` and `unsaved` when the receiver asks for the fence. An owner that
    *   gives the range up without a receiver sets both without being asked.
-   * - When the changes under way have ended, `unsaved` is cleared and `fenced` is saved. The
+   * - When the writes under way have ended, `unsaved` is cleared and `fenced` is saved. The
    *   receiver is answered only after that save, and a restart reads the mark back from the disk.
-   * - A node that may have lost fences with its disk sets only `fenced`
-   *   (`recovery/lost_fences.ts`).
+   * - A node whose disk was replaced or rolled back may have forgotten fences. It then sets
+   *   `fenced` without `unsaved` (`recovery/lost_fences.ts`).
    * - A higher epoch clears `fenced`, whether or not the node is still an owner. A node that may
    *   have lost fences may fence the new epoch at once.
    */
