@@ -3,7 +3,7 @@
  * draw it, and what it excuses. Code that treats several kinds alike asks this table, and code that
  * applies a fault switches over a whole group. So the compiler asks for all that a new kind needs.
  */
-import type { Fault, FaultKind, LinkFault } from "./faults.ts";
+import type { BackupFault, Fault, FaultKind, LinkFault } from "./faults.ts";
 
 interface FaultTraits {
   /** The description of the kind, for help texts and menus. */
@@ -64,10 +64,22 @@ interface FaultTraits {
   };
 }
 
-/** Users who name no kinds are promised faults that destroy no copy and change no member. */
-type HarmlessByDefault =
-  | { readonly drawn: { readonly ownCode: "on-request" | "never" } }
-  | { readonly destroys: false; readonly group: Exclude<FaultTraits["group"], "membership"> };
+/** The rules by which the traits of the fault `F` must agree with its fields and each other. */
+type Consistent<F extends Fault> =
+  // Code finds the faults of a machine by their `node`, so the other groups need that field.
+  & (F extends { node: string } ? unknown : { group: "link" | "membership" })
+  // Going back to a backup loses what was stored since.
+  & (F extends BackupFault ? { destroys: true } : unknown)
+  & (
+    | { symptom: "no-answer" | "queue" | null }
+    | { symptom: "cut"; group: "link" }
+    | { symptom: "no-room"; group: "health" }
+  )
+  // Users who name no kinds are promised faults that destroy no copy and change no member.
+  & (
+    | { drawn: { ownCode: "on-request" | "never" } }
+    | { destroys: false; group: Exclude<FaultTraits["group"], "membership"> }
+  );
 
 /** The traits that all link faults share. A real node applies them with the simulator's rules. */
 const LINK = { group: "link", destroys: false, simulatorOnly: null } as const;
@@ -352,7 +364,7 @@ export const FAULTS = {
     drawn: { scattered: "on-request", ownCode: "never" },
     checks: { writeable: "excused", excusesSilence: false, excusesSlowRefill: true },
   },
-} as const satisfies Record<FaultKind, FaultTraits & HarmlessByDefault>;
+} as const satisfies { [F in Fault as F["kind"]]: FaultTraits & Consistent<F> };
 
 export const FAULT_KINDS = Object.keys(FAULTS) as FaultKind[];
 export const LINK_KINDS = Object.keys(LINK_FAULTS) as LinkFault["kind"][];

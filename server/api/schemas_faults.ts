@@ -7,6 +7,7 @@ import { DIRECTIONS, DISK_FAULTS, LINK_FAULTS, NODE_ACTS } from "../../contract/
 import { Fields, ScenarioError } from "../../lib/config/fields.ts";
 import { type FaultName, kindsNamed } from "../../lib/faults/fault_aliases.ts";
 import { FAULT_KINDS, FAULTS, LINK_KINDS } from "../../lib/faults/fault_table.ts";
+import { needsBackup } from "../../lib/faults/fault_traits.ts";
 import { readFault } from "../../lib/faults/read_fault.ts";
 import { DISK_SLOW_MS_MAX } from "../../lib/node_api/limits.ts";
 import { suggestion } from "../../lib/text/suggestion.ts";
@@ -89,7 +90,7 @@ export function whyNoOrder(name: unknown): string | null {
   if (kind === "crash" || NODE_ACTS.some((act) => act === kind)) {
     return `it acts on a process, so it is a POST to nodes/{node}/${kind}`;
   }
-  return group === "outage"
+  return needsBackup(kind) || kind === "unmount"
     ? "the dashboard keeps no copy of a disk"
     : "only a scenario or a soak can inject it";
 }

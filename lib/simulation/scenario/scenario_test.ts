@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { ScenarioError } from "../../config/fields.ts";
 import { ConfigError } from "../../dynamo/types/config.ts";
-import { FAULT_KINDS } from "../../faults/fault_table.ts";
+import { FAULT_KINDS, kindsWith } from "../../faults/fault_table.ts";
+import { mayDestroy } from "../../faults/fault_traits.ts";
 import { formatScenario, parseScenario, parseScenarioText } from "./scenario.ts";
 import { swarmScenario } from "./swarm.ts";
 
@@ -149,16 +150,12 @@ Deno.test("scattered faults are of nearly every kind, and destroy copies on fewe
   for (let seed = 1; seed <= 300; seed++) {
     const { faults, config, nodes } = swarmScenario(seed, { style: "scattered" });
     for (const { kind } of faults) drawn.add(kind);
-    const hit = new Set(faults.flatMap((each) => {
-      const destroys = each.kind === "wipe" || each.kind === "disk-corrupt" ||
-        (each.kind === "kill" && each.torn > 0);
-      return destroys && "node" in each ? [each.node] : [];
-    }));
+    const hit = new Set(faults.filter(mayDestroy).map(({ node }) => node));
     assert.ok(
       hit.size < Math.min(config.w, config.n, nodes.length) || hit.size === 0,
       `seed ${seed}`,
     );
   }
-  const onlyAimed = ["unmount", "key-limit", "accept-loss", "hold", "repair"];
+  const onlyAimed = kindsWith(({ drawn }) => drawn.scattered === "on-request");
   assert.deepEqual([...drawn, ...onlyAimed].sort(), [...FAULT_KINDS].sort());
 });
