@@ -79,9 +79,9 @@ export class Hedges {
   }
 
   /**
-   * True while hints, and copies that this node no longer needs, are sent to their owners in small
-   * batches, because sending them all at once would renew the overload. Pacing lasts while
-   * `isOverloaded` holds, and for `CAUTION_TIMEOUTS` timeouts after `yieldsTo` last returned true.
+   * True while background work, such as the delivery of hints, is slowed down (paced), because at
+   * full speed it could renew an overload of the cluster. Pacing lasts while `isOverloaded` holds,
+   * and for `CAUTION_TIMEOUTS` timeouts after `yieldsTo` last returned true.
    */
   get isPacing(): boolean {
     return this.isOverloaded || this.timeoutsSince(this.yieldedAt) < CAUTION_TIMEOUTS;

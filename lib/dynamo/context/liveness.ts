@@ -45,7 +45,7 @@ export class Liveness {
   }
 
   /**
-   * True if the node owes an answer and has sent nothing for a short time. The node need not be
+   * True if the node owes an answer and has sent nothing for unusually long. The node need not be
    * suspected yet, but a forward prefers other nodes, since a forwarded write cannot be undone.
    * Always false with gossip off.
    */

@@ -8,8 +8,8 @@
  *   distribution of the gaps between heartbeats (Hayashibara et al., 2004). Gaps are measured in
  *   the longer of the two nodes' gossip intervals, to allow for slow gossip on either side.
  * - *Failed calls*, which give evidence sooner, but only about the path from this node. After
- *   enough failures in a row, the peer is believed down until it sends a request or a timely
- *   reply, or until this node records a new start of the peer.
+ *   enough failures in a row, the peer is believed down until it sends a request or a reply that
+ *   is still awaited, or until this node records a new start of the peer.
  */
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { DownCause } from "./down_cause.ts";
