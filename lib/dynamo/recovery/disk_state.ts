@@ -37,7 +37,7 @@ export class DiskStateKeeper {
 
   /**
    * The status of this disk, as it is reported to peers in gossip and boot checks. Boot checks
-   * override the status while the disk may be outdated or waits for a restore from snapshots.
+   * override the status while the disk may be outdated or has missed a restore from snapshots.
    */
   get status(): LifeStatus {
     if (this.saved.condition === "recovering") return "recovering";

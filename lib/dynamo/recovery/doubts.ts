@@ -3,9 +3,9 @@
  * at the same time, so that acknowledged writes may be only on those disks. See "Ranges in doubt"
  * in docs/design.md.
  *
- * A doubt changes in three ways: it gains ranges, its disks come back, and it ends. No such change
- * is ever undone. So the nodes' records of doubts merge in any order, and a node that has missed
- * the end of a doubt cannot reopen it.
+ * A doubt changes in three ways: it gains ranges, its disks come back, and it ends. A merge undoes
+ * none of these changes. So the nodes' records of doubts merge in any order, and a node that has
+ * missed the end of a doubt cannot reopen it.
  */
 import { type Interval, isWithin } from "../ring/ownership.ts";
 import type { Position } from "../ring/position.ts";

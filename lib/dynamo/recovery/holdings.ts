@@ -4,7 +4,7 @@
  * - The owners from which the range must still be copied. A range is copied from every other owner
  *   that was not removed, because any of them may hold the last copy of a write. See "Copying a
  *   range again" in docs/design.md.
- * - Whether the range was ever *complete* on this disk. A copy makes a range complete only if it
+ * - Whether the range counts as *complete* on this disk. A copy makes a range complete only if it
  *   was complete on one of the sources, because empty disks that copy from each other prove
  *   nothing. See "Lost ranges" in docs/design.md.
  */
@@ -172,10 +172,10 @@ export class Holdings {
   ): void {
     const copy = this.copies.get(start);
     if (copy === undefined) return;
-    // A replaced or rolled-back disk marks the range complete once it has copied one source with
-    // the full data. That source may lose its own disk before the other owners are copied, and then
-    // needs a complete disk to copy from. The early mark is safe, because `isFilling` still blocks
-    // reads. Nothing blocks reads during a `loss` copy, so that copy sets the mark only in `end`.
+    // A `refill` copy marks the range complete as soon as one source with the full data is copied.
+    // That source may lose its own disk before the other owners are copied, and then needs a
+    // complete disk to copy from. The early mark is safe, because `isFilling` still blocks reads.
+    // Copies made for other reasons, some of which block no reads, set the mark only in `end`.
     if (isComplete && copy.reason === "refill") this.setComplete(start, true);
     this.copies.set(start, {
       ...copy,

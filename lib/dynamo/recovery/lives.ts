@@ -72,8 +72,8 @@ export function removedDisks(membership: Membership, nodes: readonly NodeId[]): 
 }
 
 /**
- * The highest incarnation that a message may carry. The limit is far above any real number of
- * starts, and low enough that an incarnation and a boot number fit into one safe integer.
+ * The highest incarnation that a report of a node's disk may carry. The limit is far above any real
+ * number of starts, and low enough that an incarnation and a boot number fit into one safe integer.
  */
 export const INCARNATION_MAX = 33_554_432;
 
