@@ -84,13 +84,13 @@ export interface MembershipDocument {
   /** Each other member's latest known start and disk state; absent if this node knows none. */
   readonly peers?: readonly PeerLife[];
   /**
-   * The starts of the ranges that this node owns or has copied to take over, but for which its disk
-   * was never known to have all the data: see `recovery/holdings.ts`.
+   * The starts of the ranges that this node owns or has copied to take over, but that its disk is
+   * not known to have received in full: see `recovery/holdings.ts`.
    */
   readonly neverComplete?: readonly Position[];
   /**
-   * The disks of owners that have left or were removed without a successor. They are listed until
-   * this node has copied the affected ranges again from the remaining owners.
+   * The disks of owners that have left or were removed without a successor. They are listed only
+   * while this node must still copy the affected ranges again from the remaining owners.
    */
   readonly unreplaced?: readonly MissingDisk[];
   /** Set while a new disk's era of reaping is 0 and means "unknown": see `recovery/trust.ts`. */
