@@ -1,6 +1,6 @@
 /**
  * Routes the outcome of a disk access to its *user*, the part of the replica that asked for it.
- * `Outbox` remembers the user of each access, and `HANDLERS` says what each user does with each
+ * `Outbox` finds the user from the access's id, and `HANDLERS` says what each user does with each
  * kind of outcome.
  */
 import type { Afterwards } from "./membership/registry.ts";
@@ -117,8 +117,8 @@ export function onDiskEvent(
 ): void {
   const user = parts.node.out.takeDiskUser(event.id);
   const handle = HANDLERS[user][event.kind] as Handle<Outcome> | undefined;
-  // A disk event with an unknown id must be ignored. It goes to the handlers of "records", which
-  // ignore unknown loads and stores, and do not handle scans.
+  // A disk event with an unknown id goes to the user "records", which has no handler for scans. So
+  // the result of an unknown scan is ignored.
   handle?.(parts, event, completions);
 }
 

@@ -192,7 +192,7 @@ export class Replica {
 
   /**
    * The ranges that this node owns and has not fenced (stopped serving), if its disk is trusted for
-   * reads of them and once had all their data. The disk may still have missed later writes.
+   * reads of them and counts as having had all their data. The disk may still lack some writes.
    */
   get completeRanges(): Interval[] {
     const { ring, membership, ownership, recovery, self } = this.node;
@@ -288,8 +288,8 @@ export class Replica {
   }
 
   /**
-   * False for the records that Merkle trees omit: tombstones that are marked for reaping, and the
-   * empty records that stand for lost ones.
+   * False for two kinds of records that Merkle trees omit: tombstones that are marked for reaping,
+   * and the empty records that stand for lost ones.
    */
   isCompared(record: StoredRecord): boolean {
     return this.node.tombstones.visible([record]).includes(record);
