@@ -73,9 +73,9 @@ export class RangeTransfer {
   sources: NodeId[];
   /**
    * True once the transfer has copied all keys from a node on which the range was complete: that
-   * node's disk counts as having got all the range's data, for example from a complete copy. A
-   * successful transfer then makes the range complete here too. `closing` resets the flag, so with
-   * a live sender only the final copy counts.
+   * node's disk counts as having got all the range's data, for example from a complete copy. The
+   * range can then become complete here too. `closing` resets the flag, so with a live sender only
+   * the final copy counts.
    */
   hasCompleteSource = false;
   /** Disks that the copied nodes report as missing. If too many are, writes may have been lost. */

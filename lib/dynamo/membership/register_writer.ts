@@ -104,7 +104,7 @@ export class RegisterWriter {
   /**
    * True if all active nodes among `nodes` are known to have stored this node's `epochsFrom`, the
    * lowest epoch that it may give a list of owners (`epochs.ts`), or if this node needs no such
-   * bound. A peer shows that it has the bound by answering a boot check, and that answer also
+   * bound. A peer's answer to a boot check shows whether the peer has the bound, and it also
    * brings the peer's view of the membership. So if the peer knows of a range that this node owns
    * but has forgotten with its lost disk, the peer has told this node.
    */
@@ -192,8 +192,8 @@ export class RegisterWriter {
       }
     }
     // A list of fewer than N owners is sent with every membership entry that has ever changed. The
-    // remaining owners must know whether the former owner has left or was removed: only the disk of
-    // a removed owner counts as missing.
+    // remaining owners must know whether the former owner has left or was removed, because the disk
+    // of a removed owner counts as missing.
     const isShort = registers.some(({ owners }) => owners.length < node.config.n);
     const members = isShort ? node.membership.state().members : [];
     const state: MembershipState = { members, tokens: [], registers };

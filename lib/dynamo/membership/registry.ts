@@ -193,8 +193,8 @@ export class Registry {
   }
 
   /**
-   * Notes that a save of the membership has failed. Peers that wait for an answer are refused, and
-   * all other actions wait for the next save. `MembershipActs.onTick` retries the save.
+   * Notes that a save of the membership has failed. Each queued `respond` action for a peer becomes
+   * a refusal. All other actions wait for the next save, which `MembershipActs.onTick` retries.
    */
   onSaveFailed(): void {
     this.isSaving = false;
@@ -203,7 +203,7 @@ export class Registry {
   }
 
   /**
-   * If an action that waits for a save is the answer to a peer, refuses the peer's request and
+   * If an action that waits for a save is a `respond` to a peer, refuses the peer's request and
    * returns true. Peers ask again, so keeping their requests would make the list of waiting actions
    * grow while the disk fails.
    */
