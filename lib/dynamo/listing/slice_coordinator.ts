@@ -46,8 +46,8 @@ export class SliceCoordinator {
    *
    * A removed node goes on acting as an owner until it hears of its removal. The other owners hear
    * of the removal before the range moves, and then ignore that node in the gets that they
-   * coordinate (`membership/removal.ts`). But any node can coordinate a listing, and may not know
-   * of the removal. So the replicas report removed owners in their answers.
+   * coordinate (`reply_dispatch.ts`). But any node can coordinate a listing, and may not know of
+   * the removal. So the replicas report removed owners in their answers.
    */
   get answerers(): NodeId[] {
     const removed = [...this.replies.values()].flatMap((reply) => reply.removed);

@@ -1,8 +1,8 @@
 /**
  * Reads this node's keys for one slice of a listing, which is a span within one range. The answer
- * implies that every matching key it leaves out is absent on this node. So a node refuses if it
- * cannot be sure of that, as when its disk is not trusted, or it is asked as an owner of a range
- * that it has given up.
+ * may end early. Up to its end, it implies that every matching key it leaves out is absent on this
+ * node. So a node refuses if it cannot be sure of that, as when its disk is not trusted, or it is
+ * asked as an owner of a range that it has given up.
  */
 import type { NodeContext } from "../node_context.ts";
 import { md5Of, type Position } from "../ring/position.ts";
