@@ -82,8 +82,8 @@ export interface PendingRead {
   /** Siblings that were still being stored when the read began, and are merged into its result. */
   readonly ahead: Siblings;
   /**
-   * True if, when the read began, this node owned the key but its disk had never held all data of
-   * the key's range. If that data arrives during the load, an empty result is still not reliable.
+   * True if, when the read began, this node owned the key but its disk was not known to have
+   * received the whole range. If the data arrives during the load, an empty result proves nothing.
    */
   readonly isLost: boolean;
 }

@@ -114,7 +114,7 @@ export class BootChecks {
     const { record } = doubts;
     const parts = differingParts(partDigestsOf(state), asked.membership);
     // The answer reports the era (the counter for reaping tombstones) only as saved. `blank` warns
-    // the caller that an era of 0 is not the cluster's: this node has not learned or saved it yet.
+    // the caller that an era of 0 may be wrong: this node has not learned or saved the era yet.
     const isBlank = (trust.age === "blank" || node.membership.era > 0) && (state.era ?? 0) === 0;
     return {
       status: "boot",
