@@ -6,8 +6,8 @@ import type { GetCoordinator } from "./get_coordinator.ts";
 import type { PutCoordinator } from "./put_coordinator.ts";
 
 /**
- * An error message gives the reasons of at most `RECOVERIES_TOLD` recovering or full replicas, and
- * cuts each reason off after `REASON_MAX` characters.
+ * The error message of a read that lacks its quorum gives the reasons of at most `RECOVERIES_TOLD`
+ * recovering or full replicas, and cuts each reason off after `REASON_MAX` characters.
  */
 const RECOVERIES_TOLD = 3;
 const REASON_MAX = 300;

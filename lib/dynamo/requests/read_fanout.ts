@@ -5,7 +5,7 @@
  *
  * The read chooses the same N nodes as a read that asks all, and counts replies by the same rules.
  * It only holds some calls back, in its *reserve*. To the protocol, a call that is held back looks
- * like a slow message, so no guarantee depends on the choices made here.
+ * like a slow message, so no guarantee depends on which peers are asked first.
  */
 import type { Conversation } from "../conversations.ts";
 import type { Place } from "../ring/placement.ts";
