@@ -45,7 +45,7 @@ export class HintRuns {
   /**
    * For each hint target (an owner that missed writes), the hint whose delivery failed last in the
    * latest pass, if any. The next pass begins after that hint, unless the ring has changed.
-   * Otherwise one key that the target keeps refusing would block all keys behind it.
+   * This keeps one key that the target always refuses from blocking all keys behind it.
    */
   private readonly refused = new Map<NodeId, KeyPlace>();
 

@@ -5,8 +5,8 @@
  * acknowledged write.
  *
  * So the node asks all peers which keys they hold at that position. One answer with a key is
- * enough. If all peers have this node's ring and name no key, no peer has a readable copy. If no
- * key is found and a call has failed, the next scan that meets the record asks again.
+ * enough. If all peers have this node's ring and name no key, the node stops asking. If no key is
+ * found and a call has failed, the next scan that meets the record asks again.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { DamagedRecords } from "../requests/damaged_records.ts";

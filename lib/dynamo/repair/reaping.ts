@@ -16,9 +16,9 @@
  * `reap_answers.ts` answers these requests, and `tombstone_watch.ts` watches the keys.
  * `Conversations.isOutdated` decides whether a copy has expired.
  *
- * Safety depends on no clock: the grace time, the length of an era and the lifetime of a watch only
- * decide how soon a tombstone goes. If a member is down, the round waits. If a member restarts or
- * the members or their tokens change, the tombstones stay for a later pass over the disk.
+ * Reaping needs no correct clock to keep deleted values from coming back. If a member is down,
+ * reaping waits. If a member restarts, or the members or their tokens change, between the ask and
+ * the mark step, the tombstones stay for a later pass over the disk.
  *
  * The same steps shorten the clocks of live values. A clock gains an entry for each actor that
  * writes the key, and a node has new actors after each start. These entries, the version's *past*,
@@ -99,7 +99,7 @@ export class Reaping {
   private isWaiting = false;
   /**
    * The last era that every member has confirmed as durable, and the *plan* (the members and their
-   * tokens) at that time. This node raises the era only if both are still current. Another plan may
+   * tokens) at that time. Reaping raises the era only if both are still current. Another plan may
    * have a new member, which has confirmed nothing and could fall two eras behind.
    */
   private reached = { era: 0, plan: "" };
