@@ -25,8 +25,8 @@ export type PeerRequest = Timed & Question;
 /**
  * The timeline of a message's sender identifies the last restore of all disks from snapshots, by
  * the era with which that restore began. The field is absent if the sender's membership records no
- * restore. `Outbox` adds the field, and `recovery/timelines.ts` keeps a node from learning anything
- * from an earlier timeline.
+ * restore. `Outbox` adds the field, and `recovery/timelines.ts` uses it to keep a restored cluster
+ * apart from disks that have missed the restore.
  */
 export interface Timed {
   readonly timeline?: number;
@@ -63,9 +63,9 @@ export type Question =
     readonly method: "replica.put";
     readonly key: string;
     /**
-     * All siblings of the key that the caller has stored or read. A version is never sent without
-     * its siblings, because its clock could cover a sibling that the callee has not seen
-     * (`versions/clock.ts`).
+     * All siblings of the key that the caller has stored, is storing or has read. A version is
+     * never sent without its siblings, because its clock could cover a sibling that the callee has
+     * not seen (`versions/clock.ts`).
      */
     readonly siblings: Siblings;
     readonly purpose: "replicate" | "repair" | "handoff";
@@ -138,7 +138,7 @@ export type Question =
   /**
    * Asks how far the callee has come in the restore from snapshots called `name`, for which the
    * caller waits. `digest` identifies the caller's view of the membership. `state` has the caller's
-   * earlier restores and its own membership entry, if saved, and all other saved entries only if
+   * record of restores and its own membership entry, if saved, and all other saved entries only if
    * the caller has left the cluster.
    */
   | {
@@ -253,10 +253,10 @@ export type Question =
     readonly after: KeyPlace | null;
   }
   /**
-   * The first step of reaping tombstones (`repair/reaping.ts`). The callee objects to a key unless
-   * it holds exactly the given record as an owner, or nothing as another member. It then watches
-   * for changes of the keys to which it has not objected. If `plan` is not its own
-   * `Membership.planVersion`, the callee objects to all keys.
+   * The first step of reaping tombstones (`repair/reaping.ts`). The callee begins to watch the keys
+   * for changes, and then checks that it holds exactly the given record as an owner, or nothing as
+   * another member. It objects to a key if that check fails, and also, for example, if the key's
+   * range is moving or `plan` is not its own digest of the members and their tokens.
    */
   | {
     readonly method: "reap.ask";
@@ -264,10 +264,10 @@ export type Question =
     readonly keys: readonly KeyDigest[];
   }
   /**
-   * The second step of reaping tombstones. Unless it refuses, the callee adopts `era`, the
-   * cluster's counter for reaping, and answers once it is durable. `rounds` has the callee's own
-   * names for the batches of keys that are due, and may be empty. The callee objects to each of
-   * those keys that has changed or may be changing, and marks the other tombstones as ready to
+   * The second step of reaping tombstones. The callee confirms `era`, the cluster's counter for
+   * reaping, once it has stored that era, or else refuses. `rounds` has the callee's own names for
+   * the batches of keys that are due, and may be empty. The callee objects to a key if, for
+   * example, the key has changed or its range is moving, and marks the other tombstones as ready to
    * drop.
    */
   | {
@@ -278,8 +278,8 @@ export type Question =
   }
   /**
    * The last step of reaping tombstones, sent to the owners of the keys to which no member has
-   * objected. For each record that still has the given digest, the callee deletes the tombstone or
-   * shortens the values' clocks.
+   * objected. The callee deletes each key's tombstone or shortens its values' clocks, unless the
+   * record has changed.
    */
   | { readonly method: "reap.drop"; readonly keys: readonly KeyDigest[] }
   | {
