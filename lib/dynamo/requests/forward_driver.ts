@@ -205,7 +205,7 @@ export class ForwardDriver {
 
   /**
    * Checks a forwarded request, and returns the origin that gets its reply. Returns null if the
-   * request was refused or is a duplicate, and so must not be coordinated.
+   * request was refused or is a duplicate of a write, and so must not be coordinated.
    */
   private admit(
     id: number,

@@ -68,8 +68,8 @@ export class GetCoordinator {
 
   /**
    * True if at least R replies count, with at least `primariesNeeded` of them from primaries.
-   * Inconclusive replies do not count. An empty reply from a stand-in counts only when no primary
-   * is left to wait for, because a stand-in normally lacks the key even if the key exists.
+   * Inconclusive replies do not count. An empty reply from a stand-in counts only when each primary
+   * has replied, has failed or is late, because a stand-in normally lacks even a key that exists.
    */
   get enough(): boolean {
     return this.counted - this.inconclusive.nodes.length >= this.options.r &&

@@ -1,5 +1,5 @@
 /**
- * Decides which replies to a read do not count towards R.
+ * Decides which replies to a read do not count towards R because of a warning (a caveat) in them.
  *
  * A read concludes that a key is absent when R replicas have no value. That is sound only if each
  * of them would still have a value that it was sent. A replica that cannot promise this refuses the
@@ -23,8 +23,8 @@ export interface InconclusiveAnswers {
 const NONE: InconclusiveAnswers = { nodes: [], primaries: 0, isLost: false, isDamaged: false };
 
 /**
- * Returns the replies that do not count towards R, given `merged`, the merge of all replies so far.
- * Of a non-owner's caveats, only `lost` is considered. Each caveat has its own rule:
+ * Returns the replies that a warning (caveat) keeps from counting towards R. `merged` is the merge
+ * of all replies so far. Of a non-owner's caveats, only `lost` is considered. The rules are:
  *
  * - `full`: the replica's disk is full, so it may have refused the key. The reply counts if the
  *   read has found a value.

@@ -72,8 +72,8 @@ export class PutCoordinator {
   }
 
   /**
-   * True if W or PW can no longer be reached. Stays false until this node's own commit has ended,
-   * because the client's answer depends on that commit too.
+   * True if W or PW can no longer be reached. Stays false until this node's own commit has ended
+   * or the write is buffered in memory, because the client's answer depends on that step too.
    */
   get hopeless(): boolean {
     const { answered, pending } = this.responses;
