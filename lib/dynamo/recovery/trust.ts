@@ -218,9 +218,9 @@ export function isFilling(state: Serving | Out): state is Filling {
 }
 
 /**
- * True unless the node still waits for a peer's view of the membership. Until that view arrives,
- * the node's own view may list ranges that the node gave away while it ran on another disk. A
- * restarted node that no peer answers in time (`alone`) stops waiting, and uses its own view.
+ * True unless the node still waits for a peer's view of the membership. Until then, its own view
+ * may list ranges that it gave away while it ran on another disk. If no peer answers in time, the
+ * node uses its own view (`alone`), unless its disk is known to be a replacement or a backup.
  */
 export function knowsItsRanges({ state }: Serving): boolean {
   return state !== "unconfirmed" && state !== "replaced";

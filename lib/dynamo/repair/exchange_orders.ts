@@ -2,8 +2,8 @@
  * Queues *orders*: an operator's requests to run or pause anti-entropy. An order to run it begins
  * one exchange with each peer that shares a requested range, and is answered after the last
  * exchange. A node runs one exchange of its own at a time, so an order may have to wait. Peers that
- * are believed down are skipped, and reported as unreachable. A pause takes effect at once, but its
- * answer waits in the queue.
+ * are believed down are skipped, and reported as unreachable. A pause at once keeps periodic
+ * exchanges from beginning, but its answer waits in the queue.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { AntiEntropyState, ExchangeOrder, ExchangeReport } from "../types/admin.ts";
