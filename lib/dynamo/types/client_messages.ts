@@ -30,8 +30,8 @@ export interface PutRequest extends RequestOptions {
   readonly contentType: string;
   readonly context: CausalContext | null;
   /**
-   * The node that first answered the read from which `context` came. With the setting `coordinator:
-   * fastest`, the write is forwarded to that node if possible.
+   * The node that first answered the read from which `context` came. If the write has to be
+   * forwarded, the setting `coordinator: fastest` prefers that node as its coordinator.
    */
   readonly fastest?: NodeId;
 }

@@ -8,7 +8,7 @@
  *
  * The side that begins an operation chooses its integer id: the host for incoming requests, and the
  * replica for calls, disk accesses and timers. The replica answers each request at most once, and
- * ignores any answer that it is not waiting for, such as a duplicate.
+ * ignores a peer's reply that it is not waiting for, such as a duplicate.
  */
 import type { MembershipDocument } from "../membership/membership_state.ts";
 import type { Position } from "../ring/position.ts";
