@@ -52,8 +52,8 @@ export class Placement {
 
   /**
    * Chooses the primaries, and returns all nodes chosen so far. A sloppy quorum replaces a primary
-   * that is believed down with a stand-in, if one is left. If this node has stopped serving the
-   * range, it is no primary and gets no stand-in, so fewer than N nodes may be chosen.
+   * that is believed down with a stand-in, if one is left. With `isFenced` (it has stopped serving
+   * the range), this node is no primary and gets no stand-in, so fewer than N nodes may be chosen.
    */
   first(isUp: Health): readonly Place[] {
     for (const primary of this.primaries) {
@@ -69,7 +69,7 @@ export class Placement {
 
   /**
    * Describes this node as a primary of the request, for a coordinator that owns the key. The node
-   * is not added to the chosen nodes here, because {@link first} adds all primaries.
+   * is not added to the chosen nodes here, because {@link first} adds it later.
    */
   coordinatorInside(): Place {
     const slot = this.slotOf(this.self) ?? null;

@@ -33,9 +33,8 @@ const HEX_DIGITS = Array.from("0123456789abcdef", (digit) => digit.charCodeAt(0)
 const codes: number[] = new Array(RING_BITS / 4).fill(0);
 
 /**
- * Returns the MD5 of the text as 32 hex digits. For short texts, this function is faster than
- * `md5.hex`, which uses Node's crypto module where available. The result is built from character
- * codes, because concatenation would leave a tree of partial strings in memory.
+ * Returns the MD5 of the text as 32 hex digits. The result is built from character codes, because
+ * concatenation, as in `md5.hex`, would leave a tree of partial strings in memory.
  */
 export function md5Of(text: string): string {
   const bytes = md5.array(text);

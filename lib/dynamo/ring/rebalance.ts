@@ -2,8 +2,8 @@
  * Chooses the equal partitions that change owners when a node joins or leaves (SOSP 2007, section
  * 6.2, strategy 3).
  *
- * Equal numbers of tokens do not give equal loads. A node holds a replica of each range whose walk
- * reaches one of the node's tokens, and two neighbouring tokens share most of their ranges. So each
+ * Equal numbers of tokens do not give equal loads. A token usually gives its node replicas of N
+ * neighbouring ranges, and these overlap if two of the node's tokens lie close together. So each
  * choice is judged by how evenly it spreads the replicas, and by the copying that it causes. A
  * joining node takes one partition at a time, the best of a random sample. Each partition of a
  * leaving or former member goes to the best staying member. No other token changes its owner.
@@ -14,7 +14,7 @@ import type { RingMember, RingState, Token } from "./ring_state.ts";
 import { ownersAmong } from "./zones.ts";
 
 /**
- * The number of partitions that a joining node samples for each partition that it takes. If two
+ * The number of partitions that a joining node samples each time it looks for one to take. If two
  * nodes joined at once and compared all partitions, they could choose the same ones, and one of the
  * two nodes would lose its share.
  */
@@ -95,8 +95,8 @@ function cheapest(changes: readonly Change[]): Change | undefined {
  * cost is the sum of three terms:
  *
  * - (replicas² + tokens²) ÷ weight for each member, which is lowest if both follow the weights.
- * - A multiple of the cube of each member's excess of replicas over the mean.
- * - A price for each replica that has to be copied.
+ * - A multiple of the cube of each member's excess of replicas over its share by weight.
+ * - A price for each replica that has to be copied, except to the joining node.
  */
 class Layout {
   /** The owner of each token; null while the token is vacant. */
@@ -160,8 +160,8 @@ class Layout {
   }
 
   /**
-   * True if the token may be given to the node `to`. No node loses its last token, because a node
-   * without tokens is in no preference list.
+   * True if the token may be given to the node `to`. No staying node loses its last token, because
+   * a node without tokens is in no preference list.
    */
   mayGive(index: number, to: NodeId): boolean {
     const owner = this.owners[index] ?? null;

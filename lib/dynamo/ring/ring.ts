@@ -1,12 +1,12 @@
 /**
  * The ring says which nodes hold a key.
  *
- * Every node has tokens on the ring. A *walk* goes clockwise from token to token. The first N
+ * Nodes have tokens on the ring. A *walk* goes clockwise from token to token. The first N
  * distinct nodes that a key's walk meets are the key's primaries, and the further nodes are its
  * stand-ins. The primaries may be other nodes if there are zones, or while a range is moving. The
  * three partitionings of the paper's section 6.2 differ in where a walk starts:
  *
- * - `random-tokens`: at the key. A range reaches from one token to the next.
+ * - `random-tokens`: at the key. A range usually reaches from one token to the next.
  * - `random-tokens-equal-partitions`: at the end of the equal partition that contains the key.
  * - `equal-partitions`: at the start of that partition, where each partition has its own token.
  *
@@ -300,8 +300,8 @@ export class Ring {
   }
 
   /**
-   * A digest of the ranges' starts, as 12 hex digits. A range number means the same on two rings
-   * only if their grids are equal.
+   * A digest of the ranges' starts, as 12 hex digits. Two rings have the same ranges, with the same
+   * numbers, only if these digests are equal.
    */
   get grid(): string {
     return this.cachedGrid ??= md5Of(this.starts.join()).slice(0, 12);

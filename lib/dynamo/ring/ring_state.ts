@@ -118,7 +118,7 @@ export interface Segment {
    *   may already be an owner without having heard of it, so it must not leave
    *   (`Membership.mayOwnUnheard`).
    * - When a register adds this node to `owners`, `filled` stays true, and tells recovery that the
-   *   range came with its data. The next merge of membership entries drops the mark.
+   *   range came with its data. The next merge of members, tokens or registers drops the mark.
    * - When a refill begins, `filled` is dropped, because it describes an earlier state of the disk.
    */
   readonly filled?: true;

@@ -12,7 +12,7 @@ export type AdminRequest =
   | MembershipOrder
   /**
    * Accepts a loss of data. `ranges` lists ranges by their starts. Each listed range that this node
-   * owns counts as complete from then on, and a doubt ends if all its ranges are listed.
+   * owns then counts as complete, and a doubt ends if all its ranges are listed.
    */
   | { readonly method: "loss.accept"; readonly ranges: readonly Position[] };
 
