@@ -11,8 +11,8 @@
  *
  * An epoch that n3 has not seen is not always new. If a lagging peer reports epoch 1 and another
  * peer then reports epoch 2, the lost fence may have been for epoch 2. So until all peers have
- * answered the roll call, n3 fences each higher epoch too, unless that epoch is certainly new: n3
- * first hears of it after the range's register writer has answered, or has just begun it itself.
+ * answered the roll call, n3 fences each higher epoch too, unless that epoch counts as new: n3
+ * first hears of it after the range's first owner has answered, or has just begun it itself.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { Ring } from "../ring/ring.ts";
@@ -20,12 +20,12 @@ import type { NodeId } from "../types/ids.ts";
 
 export class LostFences {
   /**
-   * What has become of this node's fences (its promises to stop serving a range) since its start.
+   * What this node last decided about its fences (promises to stop serving a range) in this run.
    *
    * - `kept`: the disk is not known to be replaced or rolled back, or the node has yet to learn the
    *   membership and act on that.
-   * - `not-needed`: the disk was replaced or rolled back, but no move is known to have been
-   *   planned.
+   * - `not-needed`: the disk was replaced or rolled back, but at the time of the decision no move
+   *   of a range was known to have been planned.
    * - `set`: the disk was replaced or rolled back, and the node has fenced its ranges again.
    */
   private fences: "kept" | "not-needed" | "set" = "kept";
@@ -65,7 +65,7 @@ export class LostFences {
   }
 
   /**
-   * True if version `epoch` of a range's owners was certainly written after this node's start.
+   * True if version `epoch` of a range's owners counts as written after this node's start.
    * Valid only at the moment when this node first hears of that version.
    */
   private isNew(epoch: number, registerWriter: NodeId): boolean {

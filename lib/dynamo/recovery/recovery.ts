@@ -194,23 +194,23 @@ export class Recovery {
 
   /**
    * True if the disk may be an outdated backup, and no peer has yet answered a boot check, by which
-   * a restarted node asks about its disk. Only such an answer is certain to be recent: any other
-   * message may have been delayed since the time of the backup.
+   * a restarted node asks about its disk. Such an answer is certain to be recent, whereas a peer's
+   * own call may have been delayed since the time of the backup.
    */
   get isAgeUnchecked(): boolean {
     return this.isAgeOpen && !this.rollCall.isAnswered;
   }
 
   /**
-   * True if node `id` must not see this disk's records yet. An outdated disk may hold values whose
-   * tombstones were reaped, so a peer must first report its era in the roll call. That peer's own
-   * answer is not enough:
+   * True if node `id` must not see this disk's records yet, because the disk may be outdated. Such
+   * a disk may hold values whose tombstones were reaped, so a peer must first report its era in the
+   * roll call. That peer's own answer is not enough:
    *
    * 1. n1 starts on a backup from era 3, while n3 is in era 9.
    * 2. n2 has lost its disk, and its era with it. n2 answers first, and has no objection.
    * 3. If n2 could copy from n1 at once, n2 would take in deleted values before n3 exposes n1.
    *
-   * So the records are also withheld from all nodes while clients wait for the roll call, and until
+   * So such a disk is also withheld from all nodes while clients wait for the roll call, and until
    * at least one node has answered.
    */
   withholdsFrom(id: NodeId): boolean {
@@ -314,7 +314,7 @@ function trustAtStart(boot: Found, membership: Membership, isFirst: boolean): Tr
     (previous !== undefined || isUnremembered(boot));
   // A stored membership document does not prove that the disk knows the cluster's era: the host
   // process may have stored a peer's view of the membership before the node handled its first
-  // event. Such a document has no `neverComplete` list.
+  // event. On a new disk, such a document has no `neverComplete` list.
   const isUndated = stored?.neverComplete === undefined && membership.era === 0;
   const isBlank = stored?.blank === true || (isUndated && !isFirst && !wasEverSettled(boot));
   const age: Age = isBlank ? "blank" : wasUsed ? "used" : isFirst ? "first" : "new";

@@ -2,10 +2,10 @@
  * Turns peers' answers and disk results into events for the state machine in `trust.ts`, and
  * carries out that machine's effects.
  *
- * Most events are lasting facts, such as "the other owners have answered", and can become true
- * before the state machine is ready for them. So `advance` offers these events again after every
- * change, and the machine ignores those that its state does not wait for. A periodic tick retries
- * the calls and saves that have failed.
+ * Some events are lasting facts, such as "the other owners have answered", and can become true
+ * before the state machine is ready for them. So `advance` offers these events repeatedly, and
+ * the machine ignores those that its state does not wait for. A periodic tick retries the
+ * calls and saves that have failed.
  */
 import type { GossipDriver } from "../gossip/gossip_driver.ts";
 import type { MembershipActs } from "../membership/membership_acts.ts";
@@ -108,8 +108,8 @@ export class RecoveryDriver {
       case "report":
         return out.emit({ type: "caught-up" });
       case "inquire":
-        // The disk may be too old to use. It is saved as `recovering`, so that it serves no R = 1
-        // reads if the node restarts and reaches no peer.
+        // The disk may be too old to use. A member saves it as `recovering`, so that it serves no
+        // R = 1 reads if the node restarts and reaches no peer.
         if (node.isMember) this.disk.save({ condition: "recovering" });
         this.age.inquire();
         this.checks.ask(node.peers);
@@ -304,9 +304,9 @@ export class RecoveryDriver {
     this.advanceRollCall();
     if (node.removal.isOut) return this.wake();
     const isTold = rollCall.isAnswered || node.peers.length === 0;
-    // Clients wait after a start so that peers can reveal that the disk is an old backup. A disk
-    // known to be `replaced` needs no such wait, so the node goes on once a peer has sent the
-    // membership and no boot check is in flight.
+    // Clients wait after a start so that peers can reveal that the disk is an old backup. If the
+    // disk is already known to be `replaced`, its recovery may go on during that wait, once a peer
+    // has sent the membership and no boot check is in flight.
     const hasWaited = recovery.isReady || (recovery.trust.state === "replaced" && this.isQuiet);
     if (hasWaited) this.on({ kind: isTold ? "told" : "unanswered" });
     if (membership.era > 0) this.on({ kind: "dated" });
