@@ -28,7 +28,8 @@ interface FaultTraits {
    * - `no-answer`: calls wait until the fault ends. Here and for a `cut`, the workbench advises
    *   turning gossip on.
    * - `queue`: work queues up, so the latencies of consecutive requests depend on each other.
-   * - `no-room`: the node's disk refuses every new key.
+   * - `no-room`: the node's disk refuses every new key with `NO_SPACE`. `honest-absence` then
+   *   demands that the node call no key absent.
    */
   readonly symptom: "cut" | "no-answer" | "queue" | "no-room" | null;
   /** Why real processes cannot run the fault, as users are told it. Null if they can. */
@@ -67,7 +68,8 @@ interface FaultTraits {
 /** The rules by which the traits of the fault `F` must agree with its fields and each other. */
 type Consistent<F extends Fault> =
   // Code finds the faults of a machine by their `node`, so the other groups need that field.
-  & (F extends { node: string } ? unknown : { group: "link" | "membership" })
+  & (F extends { node: string } ? unknown
+    : { group: "link" | "membership" } | { "a fault of this group needs the field `node`": never })
   // Going back to a backup loses what was stored since.
   & (F extends BackupFault ? { destroys: true } : unknown)
   & (

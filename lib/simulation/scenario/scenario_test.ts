@@ -150,7 +150,7 @@ Deno.test("scattered faults are of nearly every kind, and destroy copies on fewe
   for (let seed = 1; seed <= 300; seed++) {
     const { faults, config, nodes } = swarmScenario(seed, { style: "scattered" });
     for (const { kind } of faults) drawn.add(kind);
-    const hit = new Set(faults.filter(mayDestroy).map(({ node }) => node));
+    const hit = new Set(faults.filter(mayDestroy).map((each) => "node" in each && each.node));
     assert.ok(
       hit.size < Math.min(config.w, config.n, nodes.length) || hit.size === 0,
       `seed ${seed}`,

@@ -143,7 +143,7 @@ function drawScattered(
   };
   let shape = drawShape(shapes, limits, calm);
   for (let i = 0; !suits(shape); i++) shape = drawShape(shapes.child(`${i}`), limits, calm);
-  const kinds = limits.kinds ?? FAULT_KINDS;
+  const kinds = limits.kinds ?? SCATTERED_KINDS;
   const load = drawLoad(random.child("load"), shape, story);
   const faults = drawFaults(random.child("faults"), shape, load, {
     ...limits,
