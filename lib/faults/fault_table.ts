@@ -29,7 +29,8 @@ interface FaultTraits {
    *   turning gossip on.
    * - `queue`: work queues up, so the latencies of consecutive requests depend on each other.
    * - `no-room`: the node's disk refuses every new key with `NO_SPACE`. `honest-absence` then
-   *   demands that the node call no key absent.
+   *   does not count the node towards R when a get finds absent a key that the node owns
+   *   but never stored.
    */
   readonly symptom: "cut" | "no-answer" | "queue" | "no-room" | null;
   /** Why real processes cannot run the fault, as users are told it. Null if they can. */
