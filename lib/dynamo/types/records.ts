@@ -28,7 +28,7 @@ export interface StoredRecord {
 /**
  * The reason why a node's lack of a value does not prove that the key is absent.
  *
- * - `lost`: the key's range was never complete on the node's disk.
+ * - `lost`: the node's disk is not known to have received all data of the key's range.
  * - `damaged`: the key's record was given up as damaged, here or where the range was copied from.
  * - `full`: the node has no record, and its disk refuses new keys, so it may have refused this key.
  */

@@ -91,7 +91,7 @@ export interface Write {
   readonly actor: Actor;
   /**
    * What the writing client has seen. A put without a context gets {@link EMPTY_CONTEXT}. A delete
-   * without a context gets the context of a read that its coordinator makes first.
+   * without a context gets the context of a read of the key that is made first.
    */
   readonly context: CausalContext;
   readonly value: string | null;
@@ -381,7 +381,7 @@ function sorted(versions: Version[]): Siblings {
  * Returns the siblings without their *past*: their clocks and detached dots. A version's past
  * supersedes older versions, so call this only when no older copy of the key can still be merged:
  * see "Reaping tombstones" in docs/design.md. The past also holds the counters that actors have
- * used, so the caller must write the key under a new actor afterwards, or a dot could repeat.
+ * used, so an actor whose highest counter is lost must not write the key again: a dot could repeat.
  */
 export function withoutPast(siblings: Siblings): Siblings {
   return siblings.map(({ value, contentType, dot, stampUs }) => (
