@@ -43,7 +43,7 @@ export class Outbox {
   now: Micros = 0;
   private effects: EffectSink = NOWHERE;
   private lastId = 0;
-  /** The sender of each unanswered request: a peer's id, or null for a client or an operator. */
+  /** The node that sent each unanswered request; null if a client or an operator sent it. */
   private readonly unanswered = new IdTable<NodeId | null>();
   /**
    * The component that waits for each open disk scan or save. Accesses to single records are by far

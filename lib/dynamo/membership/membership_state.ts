@@ -96,8 +96,8 @@ export interface MembershipDocument {
   /** Set while a new disk's era of reaping is 0 and means "unknown": see `recovery/trust.ts`. */
   readonly blank?: true;
   /**
-   * While this disk is refilled from peers, the last known state of the disk that it replaces.
-   * Absent if no disk counts as missing, as is usual after a restore of all disks.
+   * While this disk is refilled from peers, what was last known of the missing disk that it
+   * replaces. Absent if no disk counts as missing, as is usual after a restore of all disks.
    */
   readonly replaced?: Life;
   /** The boot numbers of up to 16 starts of this node whose data this disk was found to lack. */

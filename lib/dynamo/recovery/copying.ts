@@ -192,7 +192,10 @@ export class Copying {
     return true;
   }
 
-  /** The starts of the *lost* ranges: this disk counts for reads, but never had all their data. */
+  /**
+   * The starts of the *lost* ranges: this disk is trusted for reads of them, but is not known to
+   * have received all their data.
+   */
   get lost(): Position[] {
     const { recovery } = this.node;
     return recovery.holdings.neverComplete.filter((start) => recovery.isTrustedAt(start));

@@ -1,7 +1,7 @@
 /**
  * Finds out whether a node runs on a disk that is not its latest, such as an empty disk or a
- * backup. The evidence comes from the membership, which names each member's data directory, and
- * from the lives that peers remember.
+ * backup. The evidence comes from the data directory that the membership names for the node, if
+ * any, and from what peers remember of the node's earlier starts, also in reports of missing disks.
  */
 import type { NodeContext } from "../node_context.ts";
 import { type RecoveryCause, ROLLED_BACK, SETTLED } from "../types/boot.ts";

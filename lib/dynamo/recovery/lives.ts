@@ -142,9 +142,11 @@ export class PeerLives {
    * as a new start.
    *
    * A new start is ignored unless its incarnation is higher than the known one. It is also ignored
-   * while its status is `unconfirmed`, for two reasons. The peer's disk may be a backup, and the
-   * new life would overwrite the only evidence of that. Or the cluster may since have rejected the
-   * life's directory, and the life would hide that of the peer's real disk.
+   * while the peer reports its disk as `unconfirmed`, for two reasons:
+   *
+   * - The disk may be a backup, and the report would overwrite the only evidence of that.
+   * - The report may be a delayed one from a data directory that the cluster has rejected
+   *   meanwhile. It would then replace what is known of the peer's real disk.
    */
   note(id: NodeId, life: Life, status: LifeStatus): boolean {
     const known = this.lives.get(id);

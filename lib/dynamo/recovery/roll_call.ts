@@ -38,7 +38,7 @@ export class RollCall {
    * its inquiry instead (`disk_age.ts`).
    */
   private readonly heard = new Set<NodeId>();
-  /** True once an answer about this disk has been accepted, even from a node that has left. */
+  /** True once a peer has answered this node's question about its disk, even a peer that left. */
   private hasAnyAnswer = false;
 
   get state(): State["name"] {

@@ -1,4 +1,4 @@
-/** Builds the errors that a client gets when its request does not meet its quorum. */
+/** Builds a coordinator's errors for a get, put or delete that does not meet its quorum. */
 import type { DynamoError } from "../types/errors.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import { valuesOf } from "../versions/versions.ts";

@@ -37,8 +37,9 @@ export class ReplicaResponses {
   /** The errors of the replicas that refused a read because their data may be incomplete. */
   readonly recoveries: string[] = [];
   /**
-   * The number of distinct copies among the answers. If an owner and the node that takes over its
-   * slot both answer, they stand for one copy. So `answered` can be below `answerers.length`.
+   * The number of answers that count as distinct copies. Nodes that the request knows to hold the
+   * same slot, such as an owner and its successor, count once. So `answered` can be below
+   * `answerers.length`.
    */
   answered = 0;
   /** How many of the answers in `answered` came from primaries. */

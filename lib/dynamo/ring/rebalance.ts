@@ -215,7 +215,10 @@ class Layout {
     });
   }
 
-  /** Returns a node's part of the imbalance cost after these gains; 0 if the node does not stay. */
+  /**
+   * Returns how much the node would add to the ring's imbalance if it gained so many replicas and
+   * tokens. Returns 0 for a node that does not stay in the cluster.
+   */
   private costOf(id: NodeId, replicaGain: number, tokenGain: number): number {
     const weight = this.weights.get(id);
     if (weight === undefined) return 0;

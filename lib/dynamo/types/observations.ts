@@ -14,8 +14,8 @@ export type Observation =
     readonly key: string;
     readonly outcome: "ok" | "absent" | ErrorReply["error"]["code"];
     /**
-     * The time from when this node began to coordinate the request until it answered, in µs. The
-     * observation itself is emitted later if the coordinator still waits for some replicas.
+     * The time from when this node last began to coordinate the request until it answered, in µs.
+     * The observation itself is emitted later if the coordinator still waits for some replicas.
      */
     readonly tookUs: number;
     /** The request's R or W. With PR or PW, the coordinator may wait for more answers. */

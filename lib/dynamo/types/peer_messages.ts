@@ -313,8 +313,9 @@ export type PeerReply =
     readonly status: "record";
     readonly siblings: Siblings;
     /**
-     * The reason why the lack of a value in `siblings` does not prove that the key is absent. The
-     * name `doubt` is fixed by earlier releases, and has nothing to do with ranges in doubt.
+     * The reason why the key may have values that `siblings` lacks, so that an empty list does not
+     * prove the key absent. The name `doubt` is fixed by earlier releases, and has nothing to do
+     * with ranges in doubt.
      */
     readonly doubt?: Caveat;
   }
@@ -366,9 +367,9 @@ export type PeerReply =
     /**
      * The callee's stage in the restore of all nodes from snapshots.
      *
-     * - `empty`: the callee has an empty disk, and so no snapshot to contribute.
+     * - `empty`: the callee's disk counts as empty, so it has no snapshot to contribute.
      * - `waits`: the callee takes part in this restore, and does not serve yet.
-     * - `serves`: the callee has finished this restore, or a later restore that has overtaken it.
+     * - `serves`: the callee serves, and has stored this restore or a later one that overtook it.
      */
     readonly stage: "empty" | "waits" | "serves";
     readonly dataId: string;

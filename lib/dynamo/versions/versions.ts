@@ -333,8 +333,9 @@ export function sameSiblings(a: Siblings, b: Siblings): boolean {
  * a vector clock is truncated, an actor can issue the same dot again.
  */
 export function sameVersion(a: Version, b: Version): boolean {
-  // Comparing the number of detached dots is enough: each copy of a version has either all of them
-  // or, after `withoutPast`, none.
+  // `dots` lists the writes that the writer had seen beyond `clock`. Each copy of a version has
+  // either that whole list or, after reaping has shortened it, none. So equal lengths mean equal
+  // lists.
   return a === b || (sameDot(a.dot, b.dot) && sameClock(a.clock, b.clock) &&
     a.dots?.length === b.dots?.length && a.stampUs === b.stampUs);
 }
