@@ -59,7 +59,7 @@ export interface Counters {
   orphansDropped: number;
 }
 
-/** The failure detector's view of one peer. */
+/** The failure detector's view of one peer. With gossip off, `up` is always true. */
 export interface PeerHealth {
   readonly up: boolean;
   /** The suspicion level. Null if the peer is not watched yet, and usually if gossip is off. */

@@ -93,8 +93,9 @@ export type Observation =
   | { readonly type: "boot-checked"; readonly heard: readonly NodeId[] }
   | { readonly type: "member"; readonly member: NodeId; readonly memberStatus: MemberStatus }
   /**
-   * This node has finished the transfer of a range, and has become one of the range's owners. A
-   * node that is itself in charge of the range's list of owners emits only `range-moved`.
+   * This node has finished the transfer of a range, and the peer in charge of the range's list of
+   * owners has replied that this node is an owner. Not emitted if that reply is lost or late. A
+   * node that is itself in charge of the list emits only `range-moved`.
    */
   | {
     readonly type: "range-taken";

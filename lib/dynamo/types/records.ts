@@ -26,9 +26,10 @@ export interface StoredRecord {
 }
 
 /**
- * The reason why a node's lack of a value does not prove that the key is absent.
+ * The reason why a key may have values that a node's answer lacks, so that an empty answer does not
+ * prove that the key is absent.
  *
- * - `lost`: the node's disk is not known to have received all data of the key's range.
+ * - `lost`: the node owns the key, but its disk is not known to have received the whole range.
  * - `damaged`: the key's record was given up as damaged, here or where the range was copied from.
  * - `full`: the node has no record, and its disk refuses new keys, so it may have refused this key.
  */

@@ -4,8 +4,9 @@
  * could spread wrong data. Such a node stops and names the invariant (as in TigerBeetle's
  * TIGER_STYLE).
  *
- * Never assert anything about input. Whatever a peer, a client or a disk may get wrong is refused
- * or ignored where it arrives, so that it cannot stop a node.
+ * Never assert anything about input: what a peer, a client or a disk gets wrong must not stop a
+ * node. Most bad input is refused or ignored where it arrives. But some gets in, such as siblings
+ * that supersede each other, so an assertion on its results must exempt it (`versions/sound.ts`).
  */
 
 /** The error for a broken invariant, after which the node's state cannot be trusted. */
