@@ -36,8 +36,12 @@ interface Outcome {
 
 export async function repair(access: Access): Promise<number> {
   const before = await survey(access, await access.members());
-  const { members } = before.cluster;
+  const { members, reached } = before.cluster;
   const startedAtMs = performance.now();
+  // A member that is still building its trees would refuse the comparisons of the others. A member
+  // that fails to answer here is reported when its own turn comes.
+  showProgress("Waiting for the members' Merkle trees");
+  await Promise.all(reached.map(({ url }) => untilTreesBuilt(access, url).catch(asFailure)));
   const nodes: Outcome[] = [];
   const failures: ClusterError[] = [];
   for (const member of members) {
@@ -129,20 +133,27 @@ async function repairAt(access: Access, url: string): Promise<Comparison> {
   return { ...first, exchanges };
 }
 
+/**
+ * Waits for the member's Merkle trees, which a node rebuilds after each start and each move of a
+ * range. With anti-entropy switched off, the node never builds them, and there is no wait.
+ */
+async function untilTreesBuilt(access: Access, url: string): Promise<void> {
+  for (;;) {
+    const { config, ready, antiEntropy } = await access.ask(url, "GET /status");
+    if (config.antiEntropyIntervalMs === 0 || !ready || antiEntropy.ready) return;
+    await sleep(POLL_MS);
+  }
+}
+
 async function compare(access: Access, url: string): Promise<Comparison> {
-  let status = await access.ask(url, "GET /status");
-  const pollStatus = async (signal?: AbortSignal) => {
-    await sleep(POLL_MS, null, { signal });
-    return await access.ask(url, "GET /status", { signal });
-  };
-  // The comparison must wait for the Merkle trees, which a node rebuilds after each start and each
-  // move of a range. With anti-entropy switched off, it never builds them.
-  const hasTrees = status.config.antiEntropyIntervalMs !== 0;
-  while (hasTrees && status.ready && !status.antiEntropy.ready) status = await pollStatus();
+  await untilTreesBuilt(access, url);
   const over = new AbortController();
   const { signal } = over;
   const fallsSilent = async () => {
-    for (;;) await pollStatus(signal);
+    for (;;) {
+      await sleep(POLL_MS, null, { signal });
+      await access.ask(url, "GET /status", { signal });
+    }
   };
   const order = { body: {}, timeoutMs: COMPARISON_TIMEOUT_MS, signal };
   try {
