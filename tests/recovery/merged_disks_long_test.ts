@@ -143,7 +143,9 @@ Deno.test("merged disks: a restore says what it merged", (t) =>
       const flags = (id) => ({ ...(id === "n1" ? monday : tuesday)(id), restored: "three" });
       const ended = it.startAll(flags).catch(() => {});
       await until("n1 answers", () => it.call("n1", "/health").catch(() => null));
-      const [{ next }] = await it.untilStatus("the cause", ([{ next }]) => /n2 and n3/.test(next));
+      // Until the nodes have compared their snapshots, the advice names n2 and n3 without a cause.
+      const namesCause = ([{ next }]) => /The last restore on n2 and n3/.test(next);
+      const [{ next }] = await it.untilStatus("the cause", namesCause);
       for (const id of ALL) Deno.kill((await (await it.call(id, "/status")).json()).pid, "SIGKILL");
       await ended;
       equal(next.split(". ")[0], "The last restore on n2 and n3 was 'two'");
