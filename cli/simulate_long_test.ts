@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
+import { drawRace } from "../lib/simulation/races/races.ts";
 import { swarmScenario } from "../lib/simulation/scenario/swarm.ts";
 import { stateless } from "../lib/simulation/world/fault_hook.ts";
 import { VERSION } from "../nodes/system/version.ts";
@@ -182,7 +183,7 @@ Deno.test("fuzz: the diagram shows a spare that joins, and the release of what w
     const replica = ({ node }) =>
       node.out.guard = (name, refuses) => refuses && name !== "read-at-non-owner";
     const run = () => ({ hook: stateless({ replica }) });
-    const scenario = swarmScenario(1, { style: "read-at-non-owner" });
+    const scenario = drawRace("read-at-non-owner", 1);
     const { files } = explain(scenario, { checker: "quorum-reads", out, triesMax: 1, run });
     assert.match(await Deno.readTextFile(files.text), /n3 +s1 .*hold of n3 ends/s);
   }));

@@ -46,7 +46,7 @@ Deno.test("fuzz merge says nothing of a situation that its shards have not count
     }
     const { sometimes, never } = mergeShards([dir]).summary;
     assert.ok(!("guard fenced" in sometimes) && !never.includes("guard fenced"));
-    assert.ok(never.includes("guard other-epoch"));
+    assert.ok(never.includes("guard fence-during-write"));
   }));
 
 Deno.test("fuzz merge names the files of another split, wherever they stand", () =>

@@ -3,15 +3,19 @@
  * Aimed runs draw such an order too rarely, so each such *race* is scripted, under the name of its
  * guard. A seed draws its keys, ring, latencies and knobs. A race only arranges the faults: the
  * usual checkers judge the run.
+ *
+ * The races are regression tests (`races_long_test.ts`). The fuzzer plays none, because a script
+ * for one guard hardly ever finds another bug.
  */
 import { PARTITIONINGS } from "../../dynamo/ring/ring_state.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
+import type { Guard } from "../../dynamo/types/guards.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import { endOf } from "../../faults/faults.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
-import type { SeededRandom } from "../../random/seeded.ts";
+import { SeededRandom } from "../../random/seeded.ts";
 import { parseScenario, type Scenario } from "../scenario/scenario.ts";
-import { drawDisk } from "../scenario/swarm_faults.ts";
+import { chance, drawDisk } from "../scenario/swarm_faults.ts";
 import { drawKnobs } from "../scenario/swarm_knobs.ts";
 import { MOVE_RACES } from "./moves.ts";
 import { REAPING_RACES } from "./reaping.ts";
@@ -21,7 +25,13 @@ import { type Race, Stage } from "./stage.ts";
 export const RACES = { ...MOVE_RACES, ...RECOVERY_RACES, ...REAPING_RACES };
 
 export type RaceName = keyof typeof RACES;
-export const RACE_NAMES = Object.keys(RACES) as RaceName[];
+
+/** Maps each guard that a race triggers to that race. */
+export const RACE_OF_GUARD: ReadonlyMap<Guard, RaceName> = new Map(
+  (Object.entries(RACES) as [RaceName, Race][]).flatMap(([name, { also = [] }]) =>
+    [name, ...also].map((guard) => [guard, name] as const)
+  ),
+);
 
 /**
  * The default settings of a race: calls wait longer than most holds last, and no anti-entropy hides
@@ -43,23 +53,21 @@ const PATIENT = {
  */
 const AFTERMATH_MS = 1_000;
 
-export function drawRace(
-  name: RaceName,
-  seed: number,
-  random: SeededRandom,
-  given: Pick<ClusterConfig, "mode" | "readFanout">,
-): Scenario {
+export function drawRace(name: RaceName, seed: number): Scenario {
+  const root = SeededRandom.from(seed).child("swarm");
+  const random = root.child("race");
+  const readFanout = chance(root.child("read fanout"), 1 / 3) ? "quorum" : "all";
   const race: Race = RACES[name];
   const stage = new Stage(random.child("stage"));
   race.play(stage);
   const { faults, operations } = stage;
   const endsMs = [...faults.map(endOf), ...operations.map(({ atUs }) => atUs / US_PER_MS)];
   return parseScenario({
-    name: `swarm ${seed}, ${name}`,
+    name: `race ${seed}, ${name}`,
     seed,
     nodes: race.nodes,
     spares: [{ id: "s1" }],
-    config: { ...PATIENT, partitioning: pick(random, PARTITIONINGS), ...race.config, ...given },
+    config: { ...PATIENT, partitioning: pick(random, PARTITIONINGS), ...race.config, readFanout },
     knobs: { ...drawKnobs(random.child("knobs"), true), ...race.knobs },
     network: { latency: pick(random, ["all=1", "all=uniform(0,3)", "all=exp(1)"]) },
     disk: drawDisk(random),

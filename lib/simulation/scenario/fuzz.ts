@@ -5,10 +5,19 @@
 import type { FaultKind } from "../../faults/faults.ts";
 import type { BudgetCounts } from "../budget/budget.ts";
 import type { Violation } from "../checkers/mod.ts";
+import { RACE_OF_GUARD } from "../races/races.ts";
 import { noSometimes, SOMETIMES_NAMES, type SometimesCounts } from "../report/sometimes.ts";
 import type { Run } from "../run.ts";
 import type { OutcomeCounts } from "../workload/operation_counts.ts";
 import { type SwarmLimits, swarmRun } from "./swarm.ts";
+
+/**
+ * The situations that a few hundred seeds should reach. A guard that has a race is not among them,
+ * because it may need an order of events that no seed draws.
+ */
+const EXPECTED = SOMETIMES_NAMES.filter((name) =>
+  !RACE_OF_GUARD.keys().some((guard) => name === `guard ${guard}`)
+);
 
 /** The outcome of the run of one seed. Plain JSON. */
 export interface SeedOutcome extends Omit<FuzzSummary, "seeds" | "never" | "failures"> {
@@ -24,7 +33,7 @@ export interface FuzzSummary {
   readonly virtualUs: number;
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
   readonly sometimes: SometimesCounts;
-  /** The "sometimes" situations that occurred with none of these seeds. */
+  /** The {@link EXPECTED} situations that occurred with none of these seeds. */
   readonly never: readonly string[];
   /**
    * For each mode and checker, the number of runs with findings that the run's weaker settings
@@ -76,7 +85,7 @@ export function emptySummary(): FuzzSummary {
     virtualUs: 0,
     faults: {},
     sometimes: noSometimes(),
-    never: SOMETIMES_NAMES,
+    never: EXPECTED,
     reported: {},
     excused: 0,
     budget: { within: 0, beyond: 0, excusedReads: 0, excusedWrites: 0 },
@@ -102,7 +111,7 @@ export function addSummaries(a: FuzzSummary, b: FuzzSummary): FuzzSummary {
     virtualUs: a.virtualUs + b.virtualUs,
     faults: added(a.faults, b.faults),
     sometimes,
-    never: SOMETIMES_NAMES.filter((name) => sometimes[name] === 0),
+    never: EXPECTED.filter((name) => sometimes[name] === 0),
     reported: added(a.reported, b.reported),
     excused: a.excused + b.excused,
     budget: added(a.budget, b.budget),

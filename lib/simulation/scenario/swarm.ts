@@ -28,7 +28,6 @@ import {
   integer,
   plainDice,
 } from "./swarm_faults.ts";
-import { drawRace, RACE_NAMES, type RaceName } from "../races/races.ts";
 import { drawKnobs } from "./swarm_knobs.ts";
 import { drawOverload } from "./swarm_overload.ts";
 import { drawSnapshots } from "./swarm_snapshots.ts";
@@ -38,16 +37,11 @@ import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
  * The way in which a seed's run is drawn. An `overload` run has nodes of limited capacity, and a
  * spike of load above it. A `snapshots` run restores all nodes.
  */
-type Style = "aimed" | "scattered" | "overload" | "snapshots" | StoryName | RaceName;
+type Style = "aimed" | "scattered" | "overload" | "snapshots" | StoryName;
 
 /**
- * One seed in this many plays a race, which costs a fifth of an aimed run. The races take turns: if
- * they were drawn at random, a few hundred seeds would leave some of them out.
- */
-const SEEDS_PER_RACE = 3;
-/**
- * The share of each style among the seeds that play no race. The remaining seeds are scattered. An
- * overload costs as much as eight aimed runs, and a story as much as four.
+ * The share of each style among the seeds. The remaining seeds are scattered. An overload costs as
+ * much as eight aimed runs, and a story as much as four.
  */
 const SHARES = { aimed: 0.8, overload: 0.008, snapshots: 0.05, story: 0.012 };
 
@@ -92,7 +86,7 @@ const OPERATIONS_MAX = 240;
  */
 export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOptions): Run {
   const random = SeededRandom.from(seed).child("swarm");
-  const style = limits.style ?? drawStyle(seed, random.child("style"), limits);
+  const style = limits.style ?? drawStyle(random.child("style"), limits);
   const story = STORY_NAMES.find((name) => name === style) ?? null;
   const readFanout = limits.readFanout ??
     (chance(random.child("read fanout"), 1 / 3) ? "quorum" : "all");
@@ -103,10 +97,8 @@ export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOp
     const aim = { kinds: limits.kinds ?? FAULT_KINDS, isCalm: calm, isChurn, config };
     return aimedRun(seed, random.child("aimed"), aim, options);
   }
-  const race = RACE_NAMES.find((name) => name === style);
   let scenario: Scenario;
-  if (race !== undefined) scenario = drawRace(race, seed, random.child("race"), config);
-  else if (style === "overload") scenario = drawOverload(seed, random.child("overload"), config);
+  if (style === "overload") scenario = drawOverload(seed, random.child("overload"), config);
   else if (style === "snapshots") scenario = drawSnapshots(seed, random.child("snapshots"), config);
   else scenario = drawScattered(seed, random, { ...limits, readFanout, calm }, story);
   return Run.start(scenario, options);
@@ -116,11 +108,8 @@ export function swarmScenario(seed: number, limits?: SwarmLimits): Scenario {
   return swarmRun(seed, limits).scenario;
 }
 
-function drawStyle(seed: number, random: SeededRandom, { kinds, calm, churn }: SwarmLimits): Style {
+function drawStyle(random: SeededRandom, { kinds, calm, churn }: SwarmLimits): Style {
   const isLimited = kinds !== undefined || calm === true || churn === true;
-  if (!isLimited && seed % SEEDS_PER_RACE === 0) {
-    return RACE_NAMES[seed / SEEDS_PER_RACE % RACE_NAMES.length] as RaceName;
-  }
   const draw = random.float();
   if (draw < SHARES.aimed) return "aimed";
   if (isLimited) return "scattered";

@@ -4,9 +4,10 @@ import { FAULT_KINDS } from "../../faults/fault_table.ts";
 import { SOMETIMES_NAMES } from "../report/sometimes.ts";
 import { addOutcome, emptySummary, fuzzSeed } from "./fuzz.ts";
 
-const SEEDS = 400;
+const SEEDS = 280;
 
-Deno.test(`seeds 1 to ${SEEDS}: no violations, every situation occurs, and every guard is needed`, () => {
+// `races_long_test.ts` shows that the guards which have a race are needed.
+Deno.test(`seeds 1 to ${SEEDS}: no violations, every situation occurs, and every guard without a race is needed`, () => {
   let summary = emptySummary();
   for (let seed = 1; seed <= SEEDS; seed++) {
     const outcome = fuzzSeed(seed);
