@@ -81,7 +81,7 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
   },
   "range-receiver": {
     "scanned": afterDamageCheck(({ node, rangeReceiver }, { id, records, next }, damage) => {
-      if (node.out.guard("key-unknown", !damage.areKeysKnown)) rangeReceiver.refuseListing(id);
+      if (node.out.guard("key-unknown", !damage.areKeysKnown)) rangeReceiver.listings.refuse(id);
       rangeReceiver.onScanned(id, records, damage.keys, next);
     }),
     "storage-failed": ({ rangeReceiver }, { id }) => rangeReceiver.onScanFailed(id),

@@ -95,7 +95,7 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
     legs: OTHER,
     showsDisk: true,
     answer: ({ rangeReceiver }, id, request, from) =>
-      rangeReceiver.onListRequest(id, from, request),
+      rangeReceiver.listings.onRequest(id, from, request),
   },
   "range.fence": {
     legs: OTHER,

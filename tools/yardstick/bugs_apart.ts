@@ -53,7 +53,7 @@ const RECOVERY: readonly Bug[] = [{
 const MEMBERSHIP: readonly Bug[] = [{
   name: "damaged-key-unlisted",
   about: "a range is handed over without the keys whose records are damaged",
-  file: "membership/range_receiver.ts",
+  file: "membership/range_listings.ts",
   text: "[...damaged, ...listing.sent]",
   replacement: "[...listing.sent]",
   checker: "quorum-reads",

@@ -1,37 +1,23 @@
 /**
  * Runs the transfers by which this node takes over ranges (SOSP 2007, section 4.9), and the copies
- * that recovery asks for. It also lists this node's keys when the node is the *source* of a peer's
- * transfer. `range_transfer.ts` describes the phases of a transfer. A transfer that fails, or is
- * cut short by a crash, starts again and skips the records that are already equal on both nodes.
+ * that recovery asks for. `range_transfer.ts` describes the phases of a transfer, and
+ * `range_listings.ts` is the side of its source. A transfer that fails, or is cut short by a crash,
+ * starts again and skips the records that are already equal on both nodes.
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
-import { hexOf, recordDigest } from "../repair/merkle.ts";
-import { type Interval, isWithin } from "../ring/ownership.ts";
-import { type Position, positionOf } from "../ring/position.ts";
+import type { Interval } from "../ring/ownership.ts";
+import type { Position } from "../ring/position.ts";
 import type { OwnerStep } from "../ring/ring.ts";
 import type { MissingDisk } from "../types/doubt.ts";
 import type { NodeId } from "../types/ids.ts";
-import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
-import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
+import type { PeerReply } from "../types/peer_messages.ts";
+import type { KeyPlace, StoredRecord } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
-import { exactRange, refuseMoved } from "./range_requests.ts";
+import { digestsWithin, RangeListings, scanRange } from "./range_listings.ts";
+import { exactRange } from "./range_requests.ts";
 import { KeyPull, RangeTransfer } from "./range_transfer.ts";
 import type { RegisterWriter } from "./register_writer.ts";
-
-/** A peer's request for a page of a range's keys, while this node reads that page from its disk. */
-interface Listing {
-  readonly request: number;
-  readonly start: Position;
-  readonly end: Position;
-  /** The keys whose writes this node may have sent or acknowledged, but was storing when asked. */
-  readonly sent: readonly string[];
-  /**
-   * Tells the peer if this disk never had the range's full data, and names the missing disks
-   * because of which this node is itself copying the range.
-   */
-  readonly lacks: Pick<PeerReply & { status: "keys" }, "incomplete" | "missing">;
-}
 
 /** The part of recovery that counts missing disks, and is told when its copies end or fail. */
 interface RecoveryPart {
@@ -49,12 +35,14 @@ export class RangeReceiver {
   private readonly underWay = new Map<Position, number>();
   /** Maps the id of each scan that a transfer makes of this node's disk to the transfer's id. */
   private readonly scans = new Map<number, number>();
-  private readonly listings = new Map<number, Listing>();
+  readonly listings: RangeListings;
 
   constructor(
     private readonly node: NodeContext,
     private readonly registerWriter: RegisterWriter,
-  ) {}
+  ) {
+    this.listings = new RangeListings(node, this);
+  }
 
   /** The transfers under way that move a range to this node, without the copies for recovery. */
   get current(): RangeTransfer[] {
@@ -130,109 +118,17 @@ export class RangeReceiver {
   // Reading ---------------------------------------------------------------------------------------
 
   private readOwn(transfer: RangeTransfer, after: KeyPlace | null): void {
-    this.scans.set(this.scanRange(transfer, after), transfer.id);
+    this.scans.set(scanRange(this.node, transfer, after), transfer.id);
   }
 
-  private scanRange(
-    { start, end }: { readonly start: Position; readonly end: Position },
-    after: KeyPlace | null,
-  ): number {
-    // A range with equal ends is the whole ring, which a scan expresses by having no bounds.
-    return this.node.out.scan(
-      "range-receiver",
-      start === end ? {} : { from: start, to: end },
-      after,
-      this.node.knobs.pageKeys,
-    );
-  }
-
-  /** Handles a peer's request for a page of this node's keys and digests in a range. */
-  onListRequest(
-    request: number,
-    from: NodeId,
-    asked: PeerRequest & { method: "range.keys" },
-  ): void {
-    const { start, end, after } = asked;
-    const why = this.whyNotListed(from, asked);
-    if (why !== null) {
-      refuseMoved(this.node, request, start, end, why);
-      return;
-    }
-    const { records, recovery } = this.node;
-    const missing = recovery.makesUpFor(start);
-    const isEmpty = this.node.out.guard("source-empty", recovery.holdings.wasNeverComplete(start));
-    const lacks = {
-      ...(isEmpty ? { incomplete: true } as const : {}),
-      ...(missing.length === 0 ? {} : { missing }),
-    };
-    this.recovery?.copying.onListed(asked, from, asked.missing ?? []);
-    const unstored = records.keysSentWithin(start, end);
-    const sent = this.node.out.guard("source-storing", unstored.length > 0) ? unstored : [];
-    const listing = { request, start, end, sent, lacks };
-    this.listings.set(this.scanRange({ start, end }, after), listing);
-  }
-
-  /** Returns why this node must not list the range's keys for the peer, or null if it may. */
-  private whyNotListed(
-    from: NodeId,
-    asked: PeerRequest & { method: "range.keys" },
-  ): string | null {
-    const { node } = this;
-    const { listedBy = node.boot.bootNumber } = asked;
-    if (node.out.guard("source-restarted", listedBy !== node.boot.bootNumber)) {
-      return `${node.self} has started again since the last page`;
-    }
-    if (!node.membership.isActive(from)) return `'${from}' is not a member as far as known`;
-    const range = exactRange(this.node, asked);
-    const owners = range === null ? [] : node.ring.primaries(range);
-    if (range === null || !owners.includes(node.self)) {
-      return `${node.self} does not hold it at this epoch`;
-    }
-    if (node.out.guard("source-unconfirmed", !node.recovery.isReady)) {
-      return `${node.self} has yet to hear whether this is its last disk`;
-    }
-    if (asked.purpose === "recovery") {
-      // An owner that is copying its data back may copy even from a node that is doing the same.
-      // Otherwise two such owners would wait for each other.
-      return owners.includes(from) ? null : `'${from}' does not own it as far as known`;
-    }
-    // This node must know that the range moves to the peer before it lists the keys. Otherwise it
-    // could go on reaping the range's tombstones, or acknowledging a removed owner's writes, during
-    // the copy.
-    const step = node.ring.steps.find((each) => each.range === range);
-    if (node.out.guard("source-unaware", step?.receiver !== from)) {
-      return `${node.self} has not heard that '${from}' takes over`;
-    }
-    return node.out.guard("source-untrusted", !node.ownership.isRangeTrusted(range))
-      ? `the disk of ${node.self} may lack something`
-      : null;
-  }
-
-  /**
-   * Handles a scanned page, either for a peer's listing or for one of this node's transfers.
-   *
-   * Two kinds of keys are added to a listing with an unknown digest, so the peer must fetch them:
-   *
-   * - A damaged record may have counted towards a write's quorum, so the receiver must not go on
-   *   without it. Fetching that record fails until it has been repaired.
-   * - A version that this node was still storing may already have been acknowledged by another
-   *   replica, which may since have lost its disk.
-   */
+  /** Handles a scanned page, either for a peer's listing or for one of this node's transfers. */
   onScanned(
     id: number,
     records: readonly StoredRecord[],
     damaged: readonly string[],
     next: KeyPlace | null,
   ): void {
-    const listing = this.takeListing(id);
-    if (listing !== undefined) {
-      const unknown = [...damaged, ...listing.sent];
-      const known = records.filter(({ key }) => !listing.sent.includes(key));
-      const all = [...known, ...unknown.map((key) => ({ key, siblings: [] }))];
-      const keys = digestsWithin(all, listing.start, listing.end);
-      const { out, boot: { bootNumber } } = this.node;
-      out.respond(listing.request, { status: "keys", keys, next, bootNumber, ...listing.lacks });
-    }
+    this.listings.onScanned(id, records, damaged, next);
     const found = this.takeScan(id);
     if (found === undefined) return;
     const { conversation, transfer } = found;
@@ -245,23 +141,9 @@ export class RangeReceiver {
   }
 
   onScanFailed(id: number): void {
-    this.refuseListing(id);
+    this.listings.refuse(id);
     const found = this.takeScan(id);
     if (found !== undefined) this.end(found.transfer);
-  }
-
-  /** Refuses the peer's request for keys, if one waits for this failed or incomplete scan. */
-  refuseListing(id: number): void {
-    const listing = this.takeListing(id);
-    if (listing === undefined) return;
-    const { request, start, end } = listing;
-    refuseMoved(this.node, request, start, end, "the keys cannot be listed");
-  }
-
-  private takeListing(id: number): Listing | undefined {
-    const listing = this.listings.get(id);
-    this.listings.delete(id);
-    return listing;
   }
 
   private takeScan(id: number) {
@@ -428,13 +310,4 @@ export class RangeReceiver {
     assert(conversation !== undefined, "a transfer outlives what it waits for", id);
     return { conversation, transfer: conversation.coordinator };
   }
-}
-
-function digestsWithin(
-  records: readonly StoredRecord[],
-  start: Position,
-  end: Position,
-): KeyDigest[] {
-  return records.filter(({ key }) => isWithin(positionOf(key), start, end))
-    .map(({ key, siblings }) => [key, hexOf(recordDigest(key, siblings))]);
 }
