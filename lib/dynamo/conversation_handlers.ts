@@ -15,8 +15,9 @@ import type { Parts } from "./parts.ts";
 import type { KeyLookup } from "./repair/lost_keys.ts";
 import type { BootCheck } from "./recovery/boot_checks.ts";
 import type { RestoreCheck } from "./recovery/restore.ts";
-import type { Exchange, KeyRepair } from "./repair/exchange.ts";
+import type { Exchange } from "./repair/exchange.ts";
 import type { HintDelivery } from "./repair/handoff.ts";
+import type { KeyRepair } from "./repair/key_repairs.ts";
 import type { ReapCall } from "./repair/reaping.ts";
 import type { RecordRescue } from "./requests/damaged_records.ts";
 import type { ForwardCore } from "./requests/forward_core.ts";
@@ -198,13 +199,14 @@ const HANDLERS: {
   ),
   "key-repair": {
     ...background<KeyRepair>(
-      ({ antiEntropy }, { coordinator }, reply) => antiEntropy.onPeerRecord(coordinator, reply),
-      ({ antiEntropy }, repair) => antiEntropy.finishRepair(repair, false),
+      ({ antiEntropy }, { coordinator }, reply) =>
+        antiEntropy.repairs.onPeerRecord(coordinator, reply),
+      ({ antiEntropy }, repair) => antiEntropy.repairs.finish(repair, false),
     ),
     onRecord: ({ antiEntropy }, conversation, record) =>
-      antiEntropy.onOwnRecord(conversation, conversation.coordinator, record),
+      antiEntropy.repairs.onOwnRecord(conversation, conversation.coordinator, record),
     onRecordFailed: ({ antiEntropy }, { coordinator }) =>
-      antiEntropy.finishRepair(coordinator, false),
+      antiEntropy.repairs.finish(coordinator, false),
   },
   "transfer": background(
     ({ rangeReceiver }, conversation, reply) =>

@@ -113,7 +113,7 @@ export class StorageCompletions {
       case "merge":
         if (change.hintFor !== null) this.noteHint(key, change.hintFor);
         if (change.repair !== undefined) {
-          this.parts.antiEntropy.onMerged(change.repair, siblings, change.siblings);
+          this.parts.antiEntropy.repairs.onMerged(change.repair, siblings, change.siblings);
         }
         if (change.pull !== undefined) this.parts.rangeReceiver.onMerged(change.pull, true);
         if (change.request === null) break;
@@ -155,7 +155,9 @@ export class StorageCompletions {
         } else this.parts.writes.onChangeFailed(change.conversation, error);
         break;
       case "merge":
-        if (change.repair !== undefined) this.parts.antiEntropy.onMergeFailed(change.repair);
+        if (change.repair !== undefined) {
+          this.parts.antiEntropy.repairs.onMergeFailed(change.repair);
+        }
         if (change.pull !== undefined) this.parts.rangeReceiver.onMerged(change.pull, false);
         if (change.request === null) break;
         this.parts.handoff.release(change.request);

@@ -5,7 +5,8 @@
  *
  * A node runs one exchange of its own at a time, and skips the periodic one while its disk is busy
  * (section 6.5). `exchange_turns.ts` picks the peer, and `exchange.ts` decides what to ask next.
- * This file sends the requests, repairs the keys, and answers the exchanges that peers have begun.
+ * This file sends the requests, and answers the exchanges that peers have begun. `key_repairs.ts`
+ * repairs the keys.
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -15,10 +16,10 @@ import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply, PeerRequest, RequestOf } from "../types/peer_messages.ts";
 import type { KeyPlace, StoredRecord } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
-import { sameSiblings } from "../versions/versions.ts";
-import { Exchange, KeyRepair } from "./exchange.ts";
+import { Exchange } from "./exchange.ts";
 import { ExchangeOrders } from "./exchange_orders.ts";
 import { ExchangeTurns } from "./exchange_turns.ts";
+import { type KeyRepair, KeyRepairs } from "./key_repairs.ts";
 import { type LeafScan, LeafScans } from "./leaf_scans.ts";
 import { MerkleTree, NOTHING, type TreeHash } from "./merkle.ts";
 
@@ -30,12 +31,14 @@ export class AntiEntropy {
   /** True while an operator has paused the periodic exchanges and the scrub. */
   paused = false;
   readonly orders: ExchangeOrders;
+  readonly repairs: KeyRepairs;
   /** For each peer, the report of the last exchange that this node ran with that peer. */
   private readonly last = new Map<NodeId, ExchangeReport>();
 
   constructor(private readonly node: NodeContext) {
     this.scans = new LeafScans(node);
     this.orders = new ExchangeOrders(node, this);
+    this.repairs = new KeyRepairs(node, this);
     this.turns = new ExchangeTurns(node);
   }
 
@@ -252,82 +255,16 @@ export class AntiEntropy {
       const next = exchange.toRepair.shift();
       if (next === undefined) break;
       exchange.repairing++;
-      const id = node.out.nextId();
-      const repair = new KeyRepair(id, exchange.id, exchange.peer, next.key, next.atPeer);
-      const own = node.conversations.add(repair, { kind: "self" });
-      node.calls.watch(id, node.out.now, node.config.timeoutMs);
-      if (next.atPeer) {
-        const get = { method: "replica.get", key: next.key, purpose: "repair" } as const;
-        node.calls.send(own, exchange.peer, get, node.config.timeoutMs);
-      } else {
-        node.records.read(next.key, { kind: "conversation", conversation: id }, node.out);
-      }
+      this.repairs.begin(exchange, next);
     }
     if (exchange.repairing === 0 && exchange.toRepair.length === 0) {
       this.advance(conversation, exchange);
     }
   }
 
-  /** Handles the peer's reply to a repair's get or put, and merges a fetched record locally. */
-  onPeerRecord(repair: KeyRepair, reply: PeerReply): void {
+  /** Counts a repair that has ended, and continues its exchange. */
+  onRepairOver(repair: KeyRepair, wentWell: boolean): void {
     const { node } = this;
-    if (reply.status === "stored") this.finishRepair(repair, true);
-    else if (reply.status === "error" && reply.error.code === "record-damaged") {
-      // The peer's copy is damaged, and the peer replaces that copy by itself. Only an operator's
-      // exchange counts the key as failed, which makes `admin repair` compare once more.
-      this.finishRepair(repair, !this.orders.has(repair.exchange));
-    } else if (
-      reply.status !== "record" ||
-      node.out.guard("answer-outdated", node.conversations.hasOutdated(repair.id))
-    ) {
-      this.finishRepair(repair, false);
-    } else {
-      const { siblings } = reply;
-      const taken = node.records.change(repair.key, {
-        kind: "merge",
-        siblings,
-        request: null,
-        hintFor: null,
-        repair: repair.id,
-      }, node.out);
-      if (!taken) this.finishRepair(repair, false);
-    }
-  }
-
-  /** Continues a repair after the local merge: sends the result to the peer if its copy differs. */
-  onMerged(id: number, merged: StoredRecord["siblings"], theirs: StoredRecord["siblings"]): void {
-    const conversation = this.node.conversations.find(id, KeyRepair);
-    if (conversation === undefined) return;
-    const repair = conversation.coordinator;
-    // If this node has just reaped the key's tombstone, `merged` is empty and nothing is sent.
-    if (merged.length === 0 || sameSiblings(merged, theirs)) this.finishRepair(repair, true);
-    else this.push(conversation, repair, merged);
-  }
-
-  onMergeFailed(id: number): void {
-    const repair = this.node.conversations.find(id, KeyRepair)?.coordinator;
-    if (repair !== undefined) this.finishRepair(repair, false);
-  }
-
-  /** Sends the peer this node's record of a key that the peer did not list. */
-  onOwnRecord(conversation: Conversation, repair: KeyRepair, record: StoredRecord | null): void {
-    if (record === null) this.finishRepair(repair, true);
-    else this.push(conversation, repair, record.siblings);
-  }
-
-  private push(
-    conversation: Conversation,
-    repair: KeyRepair,
-    siblings: StoredRecord["siblings"],
-  ): void {
-    const put = { method: "replica.put", key: repair.key, siblings, purpose: "repair" } as const;
-    this.node.calls.sendRecord(conversation, repair.peer, put);
-  }
-
-  finishRepair(repair: KeyRepair, wentWell: boolean): void {
-    const { node } = this;
-    node.conversations.end(repair.id);
-    if (wentWell) node.counters.keysRepaired++;
     const conversation = node.conversations.find(repair.exchange, Exchange);
     if (conversation === undefined) return;
     const exchange = conversation.coordinator;

@@ -40,6 +40,12 @@ interface Listing {
   open: number;
 }
 
+export interface DifferingKey {
+  readonly key: string;
+  /** True if the peer has listed the key. */
+  readonly atPeer: boolean;
+}
+
 export class Exchange {
   readonly kind = "anti-entropy";
   /** The ranges whose roots differ, and whose trees have yet to be descended. */
@@ -48,8 +54,8 @@ export class Exchange {
   keysRepaired = 0;
   /** Counts failed repairs, and comparisons that were skipped because one side lacked the tree. */
   keysFailed = 0;
-  /** Keys that wait for their repair. `atPeer` is true if the peer has listed the key. */
-  readonly toRepair: { readonly key: string; readonly atPeer: boolean }[] = [];
+  /** Keys that wait for their repair. */
+  readonly toRepair: DifferingKey[] = [];
   /** The number of key repairs that have begun and not ended. */
   repairing = 0;
   listing: Listing | null = null;
@@ -191,21 +197,4 @@ export class Exchange {
     this.fruitless = [];
     return leaves;
   }
-}
-
-/**
- * The repair of one key that differs. If the peer has listed the key (`atPeer`), this node fetches
- * and merges the peer's record, and sends the result back if the peer's copy differs from it.
- * Otherwise this node only sends its own record.
- */
-export class KeyRepair {
-  readonly kind = "key-repair";
-
-  constructor(
-    readonly id: number,
-    readonly exchange: number,
-    readonly peer: NodeId,
-    readonly key: string,
-    readonly atPeer: boolean,
-  ) {}
 }

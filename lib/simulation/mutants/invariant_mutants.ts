@@ -9,8 +9,8 @@ import { HintBook } from "../../dynamo/records/hints.ts";
 import { LocalRecords } from "../../dynamo/records/local_records.ts";
 import type { Change } from "../../dynamo/records/record_changes.ts";
 import { AntiEntropy } from "../../dynamo/repair/anti_entropy.ts";
-import type { KeyRepair } from "../../dynamo/repair/exchange.ts";
 import { Handoff, type HintDelivery } from "../../dynamo/repair/handoff.ts";
+import type { KeyRepair } from "../../dynamo/repair/key_repairs.ts";
 import { MerkleTree } from "../../dynamo/repair/merkle.ts";
 import { KnownForwards } from "../../dynamo/requests/forward_core.ts";
 import { writeFailure } from "../../dynamo/requests/quorum_failures.ts";
@@ -181,9 +181,9 @@ export const deliveryEndedTwice = () =>
 /** Mutant: anti-entropy ends every repair of a key twice. */
 export const repairEndedTwice = () =>
   alterReplica(({ parts: { antiEntropy } }) => {
-    antiEntropy.finishRepair = function (this: AntiEntropy, repair: KeyRepair, wentWell: boolean) {
-      AntiEntropy.prototype.finishRepair.call(this, repair, wentWell);
-      AntiEntropy.prototype.finishRepair.call(this, repair, wentWell);
+    antiEntropy.onRepairOver = function (this: AntiEntropy, repair: KeyRepair, wentWell: boolean) {
+      AntiEntropy.prototype.onRepairOver.call(this, repair, wentWell);
+      AntiEntropy.prototype.onRepairOver.call(this, repair, wentWell);
     };
   });
 
