@@ -47,6 +47,8 @@ const REGRESSIONS = {
     "a former owner drops a tombstone although reaping asks about it at the same moments",
   all_who_were_ahead_are_gone:
     "a disk that seemed outdated goes on when no member has a later era any more",
+  move_stored_after_the_disks_returned:
+    "a new owner may lack a write if it copied the range while W disks were missing",
   dot_of_a_failed_store:
     "a write that gets the dot of a failed store does not hold that one's value",
   boot_check_of_a_full_disk: "a peer whose disk is slow or full answers a boot check at once",

@@ -1,12 +1,13 @@
 /**
  * The lines of the fault budget (`lines.ts`) for disks that are destroyed or get older contents.
  */
+import { isWithin } from "../../dynamo/ring/ownership.ts";
 import { type Evidence, ownersCount } from "../checkers/checker.ts";
 import { isRefillOverdue } from "../checkers/copies.ts";
 import { restoresIn } from "../checkers/snapshots_hold.ts";
 import type { LogEntry } from "../record/fault_log.ts";
 import type { Operation } from "../workload/history.ts";
-import { covers } from "./fact.ts";
+import { covers, type Period } from "./fact.ts";
 import type { News } from "./news.ts";
 import {
   FRESHNESS_RULES,
@@ -56,8 +57,10 @@ export function allRestored(_: RingPoint, evidence: Evidence): Overrun[] {
  *
  * Nothing is excused if the refill of an earlier copy was long overdue: see `isRefillOverdue`.
  */
-export function copiesLost({ key, writes, changes }: RingPoint, evidence: Evidence): Overrun[] {
+export function copiesLost(point: RingPoint, evidence: Evidence): Overrun[] {
+  const { key, writes, changes } = point;
   const { copies } = evidence.record;
+  const moves = movesOf(point, evidence.news);
   const quorumLostAt = (write: Operation): number => {
     // A range that shrinks to fewer than W owners has fewer than W copies, so losing those is
     // enough.
@@ -70,9 +73,9 @@ export function copiesLost({ key, writes, changes }: RingPoint, evidence: Eviden
     if (from < NEVER && isRefillOverdue(key, from, evidence)) return [];
     const destructions = new Set(affected.flatMap((write) => copies.destructionsOf(write)));
     const repairedAt = Math.max(...[...destructions].map(({ to }) => to));
-    // If the range moved before the repair, its new owner may have copied from a node without the
-    // write. The log shows no destroyed copy for the new owner, so the overrun has no known end.
-    const movedBeforeRepair = changes.some(({ at }) => at > from && at < repairedAt);
+    // If the range was moving before the repair, its new owner may have copied from a node without
+    // the write. The log shows no destroyed copy for the new owner, so the overrun has no known end.
+    const movedBeforeRepair = moves.some((move) => move.to > from && move.from < repairedAt);
     const to = movedBeforeRepair ? NEVER : repairedAt;
     const ids = new Set(affected.map(({ id }) => id));
     const isAffected = ({ id }: Operation): boolean => ids.has(id);
@@ -81,6 +84,21 @@ export function copiesLost({ key, writes, changes }: RingPoint, evidence: Eviden
       { from, to, appliesTo: isAffected, suspends: FRESHNESS_RULES },
       { from: 0, appliesTo: hasNoCopyLeft, suspends: ["no-lost-write"] },
     ];
+  });
+}
+
+/**
+ * Returns the periods in which the range was moving. A move lasts from the new owner's first request
+ * for the range's keys until the new list of owners is stored. The list may be stored long after the
+ * copying, when a disk that was missing during the copying is already back.
+ */
+function movesOf({ position, changes }: RingPoint, news: News): Period[] {
+  return changes.map(({ receiver, at }, i) => {
+    const listings = receiver === undefined
+      ? []
+      : news.entriesOf("listing", receiver, changes[i - 1]?.at);
+    const first = listings.find(({ range }) => range && isWithin(position, range.start, range.end));
+    return { from: Math.min(at, first?.at ?? at), to: at };
   });
 }
 

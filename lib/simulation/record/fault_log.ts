@@ -1,8 +1,9 @@
 /**
- * Logs what the simulator did to nodes, and which calls it delivered. The log ignores the content
- * of messages, so a node with a bug cannot influence it. `budget/news.ts` reads the log.
+ * Logs what the simulator did to nodes, and which calls it delivered. The log ignores the news
+ * in messages, so a node with a bug cannot influence it. `budget/news.ts` reads the log.
  */
 import { copyFields } from "../../copy_fields.ts";
+import type { Interval } from "../../dynamo/ring/ownership.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { usOf } from "../../faults/link_rules.ts";
@@ -32,6 +33,8 @@ export interface LogEntry {
    * time of the caller's last start or store before it.
    */
   readonly diskAt?: number | undefined;
+  /** For a listing, the range whose keys were asked for. */
+  readonly range?: Interval;
 }
 
 const KINDS: Partial<Record<string, Message>> = {
@@ -61,9 +64,12 @@ export class FaultLog {
   }
 
   onCall(node: NodeId, call: Effect & { kind: "call" }, now: number): void {
-    const { id, to: peer, request: { method }, timeoutMs } = call;
-    if (method === "range.keys") this.entries.push({ kind: "listing", node, peer, at: now });
-    const kind = KINDS[method];
+    const { id, to: peer, request, timeoutMs } = call;
+    if (request.method === "range.keys") {
+      const range = { start: request.start, end: request.end };
+      this.entries.push({ kind: "listing", node, peer, range, at: now });
+    }
+    const kind = KINDS[request.method];
     if (kind === undefined) return;
     const open = this.calls.get(node)?.filter(({ at }) => at >= now) ?? [];
     if (kind === "answer") this.entries.push({ kind: "ask", node, peer, at: now });
