@@ -37,37 +37,40 @@ function pass(bench: ReplicaHarness): void {
   }
 }
 
-Deno.test("a node has not left while a hint that it accepted is not delivered", () => {
-  const bench = new ReplicaHarness(LEAVING);
-  bench.step({ kind: "start" });
-  settle(bench);
-  const state = afterLeave(bench.replica, LEAVING, LEAVING, true).state();
-  bench.step({ kind: "peer", id: 100, from: SECOND, request: { method: "membership", state } });
-  bench.step({
-    kind: "peer",
-    id: 101,
-    from: SECOND,
-    request: {
-      method: "replica.put",
-      key: KEY,
-      siblings: SIBLINGS,
-      purpose: "replicate",
-      hintFor: FIRST,
-    },
+for (const durability of ["commit", "buffered"]) {
+  Deno.test(`a node has not left while a hint that it accepted is not delivered (${durability})`, () => {
+    const bench = new ReplicaHarness(LEAVING);
+    bench.step({ kind: "start" });
+    settle(bench);
+    const state = afterLeave(bench.replica, LEAVING, LEAVING, true).state();
+    bench.step({ kind: "peer", id: 100, from: SECOND, request: { method: "membership", state } });
+    bench.step({
+      kind: "peer",
+      id: 101,
+      from: SECOND,
+      request: {
+        method: "replica.put",
+        key: KEY,
+        siblings: SIBLINGS,
+        purpose: "replicate",
+        hintFor: FIRST,
+        buffered: durability === "buffered",
+      },
+    });
+    const load = bench.take("load").at(-1)?.id ?? 0;
+    const status = () => bench.replica.membership.memberStatus(LEAVING);
+    pass(bench);
+    assert.equal(status(), "leaving", "the record is being loaded");
+    bench.step({ kind: "loaded", id: load, record: null });
+    const store = bench.one("store");
+    assert.deepEqual(store.record.hintFor?.map(({ node }) => node), [FIRST]);
+    pass(bench);
+    assert.equal(status(), "leaving", "the record is being stored");
+    bench.step({ kind: "stored", id: store.id });
+    pass(bench);
+    assert.equal(status(), "leaving", "the hint is held");
   });
-  const load = bench.take("load").at(-1)?.id ?? 0;
-  const status = () => bench.replica.membership.memberStatus(LEAVING);
-  pass(bench);
-  assert.equal(status(), "leaving", "the record is being loaded");
-  bench.step({ kind: "loaded", id: load, record: null });
-  const store = bench.one("store");
-  assert.deepEqual(store.record.hintFor?.map(({ node }) => node), [FIRST]);
-  pass(bench);
-  assert.equal(status(), "leaving", "the record is being stored");
-  bench.step({ kind: "stored", id: store.id });
-  pass(bench);
-  assert.equal(status(), "leaving", "the hint is held");
-});
+}
 
 Deno.test("a node that owns nothing and keeps nothing has left", () => {
   const bench = new ReplicaHarness(LEAVING);

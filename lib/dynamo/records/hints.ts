@@ -14,7 +14,7 @@ export class HintBook {
   private readonly counts = new Map<NodeId, number>();
   private held = 0;
   /** The number of hints that disk writes in progress will add. */
-  private pending = 0;
+  pending = 0;
   /** The number of hints that disk writes in progress will remove. `held` still includes them. */
   private ending = 0;
   /** Counts the hints added since the start, even by failed writes, so a scan notices new ones. */

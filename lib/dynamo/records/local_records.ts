@@ -101,11 +101,14 @@ export class LocalRecords {
     });
   }
 
-  /** The number of waiting or applied changes with a hint that have not been answered yet. */
+  /**
+   * The number of accepted hints that are not on the disk yet. A hint either waits for its key's
+   * record, or is in a disk write. A buffered hint is acknowledged before that write ends.
+   */
   get hintsBeingStored(): number {
-    let sum = 0;
-    for (const { waiting, applied } of this.works.values()) {
-      for (const change of [...waiting, ...applied.map((each) => each.change)]) {
+    let sum = this.owner.hints.pending;
+    for (const { waiting } of this.works.values()) {
+      for (const change of waiting) {
         if ("hintFor" in change && change.hintFor !== null) sum++;
       }
     }
