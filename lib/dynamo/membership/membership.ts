@@ -398,8 +398,8 @@ function textOf({ epochsFrom: _, ...entry }: MemberEntry): string {
  * then the higher version, then the status that comes later in `MEMBER_STATUSES`. The entries' text
  * breaks a tie.
  *
- * `removedData` is compared first so that a removal that adds a data directory to it wins over
- * changes made without knowing of the removal:
+ * Every removal makes `removedData` longer. That list is compared first, so that a removal wins
+ * over changes made without knowing of it:
  *
  * 1. n1 removes n3. n3's entry gets version 2, and n3's directory is added to `removedData`.
  * 2. n3 has not heard of the removal, and changes its own entry twice, up to version 3.

@@ -8,6 +8,7 @@ import { Ring } from "../ring/ring.ts";
 import type { Position } from "../ring/position.ts";
 import type { RingMember, Token } from "../ring/ring_state.ts";
 import type { NodeId } from "../types/ids.ts";
+import { UNKNOWN_DIRECTORY } from "../types/life.ts";
 import type {
   MembershipAct,
   MembershipPlan,
@@ -225,12 +226,7 @@ function entriesOf(
   const entries: MemberEntry[] = [];
   if (act.kind !== "join") {
     const known = membership.entry(act.node) as MemberEntry;
-    // A removal bans the data directory in the node's membership entry, and also the one that
-    // gossip last reported, because the entry may not name the node's new directory yet.
-    const removedData = withItem(
-      withItem(known.removedData, known.member.dataId),
-      dataIdOf(act.node),
-    );
+    const removedData = removedDataAfter(known, dataIdOf(act.node));
     const { tokens: _, ...rest } = known;
     const gone = act.kind === "leave"
       ? { ...rest, memberStatus: "leaving" as const }
@@ -263,8 +259,19 @@ function drawnBy(
   return { tokens: tokens.filter(({ owner }) => owner === id).map(({ position }) => position) };
 }
 
-function withItem(list: readonly string[] = [], item: string | undefined): readonly string[] {
-  return item === undefined || list.includes(item) ? list : [...list, item];
+/**
+ * Returns a node's `removedData` after its removal. The removal bans the data directory in the
+ * node's membership entry, and also the one that gossip last `reported`, because the entry may not
+ * name the node's new directory yet. If there is no directory to add, a placeholder is added: only
+ * a longer list lets the removal win over concurrent changes of the entry (`isNewer`).
+ */
+function removedDataAfter(
+  { member, removedData = [] }: MemberEntry,
+  reported: string | undefined,
+): string[] {
+  const added = [...new Set([member.dataId, reported])]
+    .flatMap((dataId) => dataId === undefined || removedData.includes(dataId) ? [] : [dataId]);
+  return [...removedData, ...added.length === 0 ? [UNKNOWN_DIRECTORY] : added];
 }
 
 function membersAfter(membership: Membership, changes: readonly MemberEntry[]): RingMember[] {

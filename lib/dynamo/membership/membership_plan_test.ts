@@ -217,5 +217,19 @@ Deno.test("plan: a removal names every data directory that the node was known wi
   assert.deepEqual(removedData("d1", "d1"), ["d1"]);
   assert.deepEqual(removedData("d1", "d2"), ["d1", "d2"]);
   assert.deepEqual(removedData("d1", undefined), ["d1"]);
-  assert.deepEqual(removedData(undefined, undefined), []);
+  assert.deepEqual(removedData(undefined, undefined), ["unknown"]);
+});
+
+Deno.test("plan: a removal that names no new directory wins over later changes of the node", () => {
+  const membership = clusterOf(["n1", "n2", "n3", "n4"].map((id) => memberOf(id)), {});
+  for (const time of ["first", "second"]) {
+    const known = membership.entry("n2");
+    assert.ok(known !== undefined);
+    membership.merge(draft(membership, { kind: "remove", node: "n2" }).change);
+    const unaware = { ...known, version: known.version + 2 };
+    membership.merge({ members: [unaware], tokens: [], registers: [] });
+    assert.equal(membership.memberStatus("n2"), "removed", `the ${time} removal`);
+    membership.merge(draft(membership, { kind: "join", member: memberOf("n2") }).change);
+    assert.equal(membership.memberStatus("n2"), "member", "a join that knows of the removal wins");
+  }
 });

@@ -12,8 +12,8 @@ export interface MemberEntry {
   readonly version: number;
   /**
    * The ids of the data directories that the node was known to have at each of its removals. The
-   * node cannot join again with one of them. An entry with a longer list wins, whatever its
-   * version: see `isNewer`.
+   * node cannot join again with one of them. A removal that knows of no further directory adds
+   * `UNKNOWN_DIRECTORY`. An entry with a longer list wins, whatever its version: see `isNewer`.
    */
   readonly removedData?: readonly string[];
   /**
