@@ -2,16 +2,17 @@
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
 import { makeInitialRing } from "../ring/initial_ring.ts";
+import type { Partitioning } from "../ring/ring_state.ts";
 import { clusterConfig } from "../types/config.ts";
 import type { MembershipAct } from "../types/membership_plan.ts";
 import { Membership } from "./membership.ts";
-import { amendment, draftOf } from "./membership_plan.ts";
+import { ActError, amendment, draftOf } from "./membership_plan.ts";
 
 const IDS = ["n1", "n2", "n3", "n4", "n5"];
 const memberOf = (id: string) => ({ id, url: `http://${id}`, weight: 1, dataId: `d-${id}` });
 
 function cluster(
-  partitioning: "equal-partitions" | "random-tokens",
+  partitioning: Partitioning,
   tokensPerNode = 4,
   partitions = 16,
 ): () => Membership {
@@ -128,3 +129,30 @@ Deno.test("amendment: what was planned for a member that has moved since is outd
   merged.merge({ members: [{ ...entry, member, version: 2 }], tokens: [], registers: [] });
   assert.notEqual(merged.planVersion, planVersion);
 });
+
+for (const partitioning of ["random-tokens", "random-tokens-equal-partitions"] as const) {
+  /** Returns a view in which only x stays. x has replaced a leaving node, which had no tokens. */
+  const withTokenlessMember = () => {
+    const begin = cluster(partitioning);
+    const merged = begin();
+    merged.merge(planned(merged, { kind: "leave", node: "n5" }));
+    merged.merge(planned(merged, { kind: "replace", node: "n5", member: memberOf("x") }));
+    for (const node of IDS.slice(0, 4)) merged.merge(planned(begin(), { kind: "leave", node }));
+    return merged;
+  };
+
+  Deno.test(`amendment: the only member that stays gets tokens, under ${partitioning}`, () => {
+    const merged = withTokenlessMember();
+    merged.merge(amendment(merged, 4));
+    assert.equal(merged.isSound, true);
+    assert.deepEqual(merged.plannedTokens().map(({ owner }) => owner), ["x", "x", "x", "x"]);
+  });
+
+  Deno.test(`amendment: a plan that would leave no token waits for it, under ${partitioning}`, () => {
+    const merged = withTokenlessMember();
+    const remove = { kind: "remove", node: "n1" } as const;
+    assert.throws(() => planned(merged, remove), ActError);
+    merged.merge(amendment(merged, 4));
+    assert.equal(planned(merged, remove).members[0]?.memberStatus, "removed");
+  });
+}

@@ -126,6 +126,13 @@ function requireSense(act: MembershipAct, around: Around): void {
           "would be left: let another node join first",
       );
     }
+    const { partitioning, tokens } = membership.ring.state;
+    if (partitioning !== "equal-partitions" && tokens.every(({ owner }) => owner === act.node)) {
+      throw new ActError(
+        `${cannot(act.kind, act.node)} as no other member has tokens yet: try again in a moment, ` +
+          `while ${left.join(" or ")} is running`,
+      );
+    }
   }
 }
 
@@ -324,11 +331,14 @@ export function diceOf(ring: Ring, newcomer: NodeId): Random {
 /**
  * Returns a change that repairs the tokens, usually after concurrent membership changes. For
  * example, one plan may give a partition to n3 while another plan lets n3 leave. The change gives
- * such partitions to members that stay. If no leaving or former member holds a token, it gives
- * tokens to one member that has none. Call this only while `Membership.isSound` is false.
+ * such partitions to members that stay. Otherwise it gives tokens to one member that has none. That
+ * also relieves a leaving or former member of random tokens, which it holds only while no staying
+ * member has any (`planned_tokens.ts`). Call this only while `Membership.isSound` is false.
  */
 export function amendment(membership: Membership, tokensPerNode: number): MembershipState {
-  if (membership.orphans().length === 0) return placeEmptyHanded(membership, tokensPerNode);
+  const hasStrayPartitions = membership.ring.state.partitioning === "equal-partitions" &&
+    membership.orphans().length > 0;
+  if (!hasStrayPartitions) return placeEmptyHanded(membership, tokensPerNode);
   const after = tokensFor(membership.ring.state.members, membership);
   return { members: [], tokens: changedPartitions(after, membership), registers: [] };
 }
