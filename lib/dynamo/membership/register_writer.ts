@@ -113,9 +113,10 @@ export class RegisterWriter {
     // A node on an empty disk can hear of a range's owners before it hears of its own membership
     // entry. Without that entry, the node cannot know whether it had another disk.
     if (recovery.isUnregistered || membership.entry(self) === undefined) return false;
-    if (membership.entry(self)?.epochsFrom === undefined) return true;
+    const epochsFrom = membership.entry(self)?.epochsFrom;
+    if (epochsFrom === undefined) return true;
     return nodes.every((id) =>
-      id === self || !membership.isActive(id) || recovery.entryHolders.has(id)
+      id === self || !membership.isActive(id) || recovery.entryHolders.get(id) === epochsFrom
     );
   }
 

@@ -48,10 +48,10 @@ export class Recovery {
   readonly doubts: Doubts;
   readonly rollCall = new RollCall();
   /**
-   * The peers known to have stored this node's membership entry with its `epochsFrom`. The set is
-   * emptied when this node raises that value itself, but not when it learns of a higher one.
+   * The `epochsFrom` of this node's membership entry that each peer is known to have stored. A
+   * value counts only while it is the present one, which this node or news from a peer can raise.
    */
-  readonly entryHolders = new Set<NodeId>();
+  readonly entryHolders = new Map<NodeId, number>();
   /**
    * The time from which this node keeps the era (the counter for reaping tombstones) from advancing
    * for `tombstoneGraceMs`, so that missing disks can return before they become outdated. The time
@@ -109,7 +109,9 @@ export class Recovery {
     this.holdings.onRing(before, after, stage);
     const { peers } = this.membership;
     this.rollCall.keepOnly(peers);
-    for (const peer of this.entryHolders) if (!peers.includes(peer)) this.entryHolders.delete(peer);
+    for (const peer of this.entryHolders.keys()) {
+      if (!peers.includes(peer)) this.entryHolders.delete(peer);
+    }
   }
 
   /** True unless clients must still wait while this node asks its peers about its disk. */

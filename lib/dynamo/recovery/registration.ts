@@ -28,7 +28,8 @@ export function unawareOf(node: NodeContext): NodeId[] {
   const { membership, ring, self, peers, recovery: { isUnregistered, rollCall, entryHolders } } =
     node;
   if (!node.isMember) return [];
-  if (!isUnregistered && membership.entry(self)?.epochsFrom === undefined) return [];
+  const epochsFrom = membership.entry(self)?.epochsFrom;
+  if (!isUnregistered && epochsFrom === undefined) return [];
   const owners = new Set(ring.rangesOf(self).flatMap((range) => ring.primaries(range)));
   // Any peer may have made this node an owner just before its disk was lost. So the node waits for
   // all peers, not only for the other owners of its ranges, if it knows of no range of its own, or
@@ -36,7 +37,9 @@ export function unawareOf(node: NodeContext): NodeId[] {
   const needsAll = owners.size === 0 ||
     (!isUnregistered && membership.memberStatus(self) === "leaving");
   const needed = peers.filter((id) => needsAll || owners.has(id));
-  return isUnregistered ? rollCall.unheardOf(needed) : needed.filter((id) => !entryHolders.has(id));
+  return isUnregistered
+    ? rollCall.unheardOf(needed)
+    : needed.filter((id) => entryHolders.get(id) !== epochsFrom);
 }
 
 /**
@@ -64,9 +67,9 @@ export function onCompared(
   parts: readonly number[],
 ): void {
   if (toldEpoch === undefined || toldEpoch !== membership.entry(self)?.epochsFrom) return;
-  // Skip a peer that left the cluster during the call, or it could stay in the set for good.
+  // Skip a peer that left the cluster during the call, or it could stay in the map for good.
   if (membership.isActive(peer) && !parts.includes(partOfId(self))) {
-    recovery.entryHolders.add(peer);
+    recovery.entryHolders.set(peer, toldEpoch);
   }
 }
 
@@ -75,7 +78,6 @@ export function onCompared(
  * owners. The node may still be copying its ranges.
  */
 export function registerEpochs(node: NodeContext): void {
-  node.recovery.entryHolders.clear();
   change(node, { epochsFrom: epochsForNewLife(node.membership) });
 }
 

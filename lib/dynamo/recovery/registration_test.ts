@@ -14,7 +14,7 @@ function registered(changes: Partial<MemberEntry> = { epochsFrom: 500 }) {
   const own = membership.entry("n1") as MemberEntry;
   const members = [{ ...own, version: own.version + 1, ...changes }];
   membership.merge({ members, tokens: [], registers: [] });
-  const recovery = { rollCall: new RollCall(), entryHolders: new Set(), isUnregistered: false };
+  const recovery = { rollCall: new RollCall(), entryHolders: new Map(), isUnregistered: false };
   const node = {
     membership,
     recovery,
@@ -33,14 +33,14 @@ Deno.test("registration: who answers after it was removed is not counted among t
   const { membership, recovery, node } = registered();
   membership.merge(changeBy({ kind: "remove", node: "n3" }, membership));
   for (const peer of ["n2", "n3"]) onCompared(node, peer, 500, []);
-  assert.deepEqual([...recovery.entryHolders], ["n2"]);
+  assert.deepEqual([...recovery.entryHolders.keys()], ["n2"]);
 });
 
 Deno.test("registration: who was told of an earlier entry, or of none, does not know the present one", () => {
   for (const [changes, told] of [[{}, undefined], [{ epochsFrom: 500 }, 400]] as const) {
     const { recovery, node } = registered(changes);
     onCompared(node, "n2", told, []);
-    assert.deepEqual([...recovery.entryHolders], []);
+    assert.deepEqual([...recovery.entryHolders.keys()], []);
   }
 });
 
@@ -54,4 +54,15 @@ Deno.test("registration: after another loss of the disk, all others have to hear
   assert.deepEqual(unawareOf(node).toSorted(), [...heard]);
   membership.merge(changeBy({ kind: "remove", node: "n1" }, membership));
   assert.deepEqual(unawareOf(node), [], "a removed node tells nobody");
+});
+
+Deno.test("registration: a higher bound that a peer reports must be stored by all others too", () => {
+  const { membership, node } = registered();
+  const heard = ["n2", "n3", "n4", "n5"];
+  for (const peer of heard) onCompared(node, peer, 500, []);
+  const members = [{ ...membership.entry("n1") as MemberEntry, epochsFrom: 900 }];
+  membership.merge({ members, tokens: [], registers: [] });
+  assert.deepEqual(unawareOf(node).toSorted(), heard);
+  onCompared(node, "n2", 900, []);
+  assert.deepEqual(unawareOf(node).toSorted(), heard.slice(1));
 });
