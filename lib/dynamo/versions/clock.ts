@@ -25,7 +25,10 @@ export type Actor = string;
  */
 export type Dot = readonly [actor: Actor, counter: number];
 
-/** A clock entry. Only `vector-clock` mode sets `stampUs`, the time of the actor's last write. */
+/**
+ * A clock entry. Only `vector-clock` mode sets `stampUs`: the time of the actor's last write,
+ * raised above the stamps of all entries that this write had seen.
+ */
 export type ClockEntry = readonly [actor: Actor, counter: number, stampUs?: number];
 
 /** A list of entries that is sorted by actor, with at most one entry for each actor. */
@@ -105,7 +108,8 @@ export function isCoveredBy(inner: Clock, outer: Clock): boolean {
 /**
  * Returns the clock with only its `entriesMax` most recently raised entries (section 4.4 of the
  * paper). A truncated clock has lost history, so a version that it should supersede can survive as
- * a sibling. If a coordinator's time lags, even its new entry can be dropped, and the write lost.
+ * a sibling. An actor whose entry was dropped counts from 1 again, so an old version with a higher
+ * counter can also supersede a new one.
  */
 export function truncateClock(clock: Clock, entriesMax: number): Clock {
   if (clock.length <= entriesMax) return clock;

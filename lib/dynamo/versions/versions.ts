@@ -159,7 +159,10 @@ const vectorClock: Versioning = {
     const hidden = survivors.filter(({ clock }) => counterOf(clock, actor) > seen);
     const known = hidden.reduce((clock, each) => mergeClocks(clock, each.clock), context.clock);
     const counter = counterOf(known, actor) + 1;
-    const clock = truncateClock(withEntry(known, [actor, counter, nowUs]), CLOCK_ENTRIES_MAX);
+    // The new entry must be the latest even if this node's time lags. Otherwise truncation could
+    // drop it, and the clock would not show this write at all.
+    const raisedUs = Math.max(nowUs, ...known.map(([, , stampUs = 0]) => stampUs + 1));
+    const clock = truncateClock(withEntry(known, [actor, counter, raisedUs]), CLOCK_ENTRIES_MAX);
     const version: Version = { value, contentType, dot: [actor, counter], clock, stampUs: nowUs };
     const kept = survivors.map((each) =>
       isCoveredBy(each.clock, known) ? { ...each, clock } : each
@@ -176,8 +179,7 @@ const vectorClock: Versioning = {
   merge(a, b) {
     const added = b.filter((version) => !a.some((other) => sameVersion(other, version)));
     if (added.length === 0) return a;
-    // Siblings of one record normally do not supersede each other, so only compare `a` against `b`.
-    // The exception is a write whose own clock entry was truncated away: see `truncateClock`.
+    // Siblings of one record do not supersede each other, so only compare `a` against `b`.
     return sorted([...withoutEarlier(a, added), ...withoutEarlier(added, a)]);
   },
 };
