@@ -13,6 +13,10 @@
  * peer then reports epoch 2, the lost fence may have been for epoch 2. So until all peers have
  * answered the roll call, n3 fences each higher epoch too, unless that epoch counts as new: n3
  * first hears of it after the range's first owner has answered, or has just begun it itself.
+ *
+ * The first owner may have lost its disk too, and so have answered without knowing epoch 2. It then
+ * announces that its new epochs start at `epochsFrom` (`registration.ts`), and no lower epoch
+ * counts as new. Until n3 hears of that, it takes epoch 2 for new: hole 8 in docs/guarantees.md.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { Ring } from "../ring/ring.ts";
@@ -70,8 +74,10 @@ export class LostFences {
    */
   private isNew(epoch: number, registerWriter: NodeId): boolean {
     const { membership, recovery, self } = this.node;
-    if (registerWriter !== self) return recovery.rollCall.hasHeard(registerWriter);
-    return !recovery.isUnregistered && epoch >= (membership.entry(self)?.epochsFrom ?? 1);
+    const isAccountedFor = registerWriter === self
+      ? !recovery.isUnregistered
+      : recovery.rollCall.hasHeard(registerWriter);
+    return isAccountedFor && epoch >= (membership.entry(registerWriter)?.epochsFrom ?? 1);
   }
 
   private fence(range: number): void {

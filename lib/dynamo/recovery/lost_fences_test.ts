@@ -125,3 +125,17 @@ Deno.test("a disk that gossip shows to be an old copy takes no more writes at on
   const refused = bench.asked(SECOND, put);
   assert.ok(refused?.status === "error" && refused.error.code === "recovering");
 });
+
+Deno.test("an epoch from before the register writer lost its own disk lifts no fence", () => {
+  const { bench, put, answer, tell, wait } = replaced();
+  answer(FIRST, 1);
+  wait();
+  const writer = bench.replica.membership.entry(FIRST);
+  assert.ok(writer !== undefined);
+  const members = [{ ...writer, version: 2, epochsFrom: 401 }];
+  bench.asked(FIRST, { method: "membership", state: { members, tokens: [], registers: [] } });
+  tell(SECOND, 2);
+  assert.deepEqual(put(), ["wrong-owner"], "the register writer's answer lacked this epoch");
+  tell(FIRST, 401);
+  assert.deepEqual(put(), [], "it is being stored");
+});
