@@ -66,7 +66,7 @@ interface Part {
  */
 type Stage = "untold" | "filling" | "done";
 
-type Stored = Pick<MembershipDocument, "neverComplete" | "unreplaced">;
+type Stored = Pick<MembershipDocument, "neverComplete" | "unreplaced" | "replaced">;
 
 export class Holdings {
   /** The ranges still to be copied from other owners, by start, in the order they are tried. */
@@ -82,7 +82,7 @@ export class Holdings {
   constructor(
     private readonly membership: Membership,
     private readonly self: NodeId,
-    { neverComplete, unreplaced = [] }: Stored,
+    { neverComplete, unreplaced = [], replaced }: Stored,
     isComplete: boolean,
   ) {
     this.incomplete = new Set(neverComplete ?? (isComplete ? [] : this.owned));
@@ -90,7 +90,8 @@ export class Holdings {
     // interrupted it. The ranges are not stored, so all are copied: an owner normally lacks a
     // successor only if every member owns every range.
     if (unreplaced.length === 0) return;
-    for (const start of this.owned) this.begin(start, "removal", { removed: unreplaced });
+    const reason = replaced === undefined ? "removal" : "refill";
+    for (const start of this.owned) this.begin(start, reason, { removed: unreplaced });
   }
 
   private get owned(): Position[] {
@@ -145,11 +146,16 @@ export class Holdings {
   /**
    * Begins to copy all owned ranges from their other owners. `missingWith` returns the missing
    * disks that an owner reported when it copied from this disk (`Copying.copiers`).
+   *
+   * A refill that a restart has cut short goes on making up for the same removed owners. A new
+   * refill does not: the disk may be a backup, and the removal may have been repaired long ago.
    */
   refill(missingWith: (owner: NodeId) => readonly MissingDisk[]): void {
     this.membership.forgetFilled();
     for (const start of this.owned) {
-      this.begin(start, "refill", { seen: this.othersAt(start).flatMap(missingWith) });
+      const copy = this.copies.get(start);
+      const removed = copy?.reason === "refill" ? copy.removed : [];
+      this.begin(start, "refill", { removed, seen: this.othersAt(start).flatMap(missingWith) });
     }
   }
 
@@ -274,7 +280,9 @@ export class Holdings {
       this.othersAt(start).every((id) => copy?.others.includes(id));
     const kept = parts.length === 1 && isSame ? copy : undefined;
     const sources = (kept?.sources ?? this.othersAt(start)).filter((id) => !membership.isGone(id));
-    const removed = stage === "untold" ? [] : parts.flatMap(removedFrom);
+    const removed = parts.flatMap((part) =>
+      stage === "untold" ? part.copy?.removed ?? [] : removedFrom(part)
+    );
     this.begin(start, reason, { ...kept, sources, removed });
   }
 

@@ -144,3 +144,22 @@ Deno.test("holdings: survivors copy from each other if a removed owner has no su
     assert.deepEqual(removed, successors.length === 0 ? [OTHER] : undefined);
   }
 });
+
+Deno.test("holdings: a refill that a restart has cut short still makes up for a removed owner", () => {
+  const replaced = { dataId: "d0", incarnation: 1, bootNumber: 1, writes: 1 };
+  for (const isResumed of [true, false]) {
+    const disk = new Disk(isResumed);
+    disk.remove(OTHER);
+    disk.own(["n1", ONE]);
+    const stored = { ...disk.holdings.document(), ...isResumed && { replaced } };
+    const restarted = new Holdings(disk.membership, "n1", stored, true);
+    const removed = () => restarted.copies.get(START)?.removed.map(({ id }) => id);
+    // A backup may be from long before the removal was made up for.
+    const expected = isResumed ? [OTHER] : [];
+    restarted.refill(() => []);
+    assert.deepEqual(removed(), expected);
+    const { ring } = disk.membership;
+    restarted.onRing(ring, ring, "untold");
+    assert.deepEqual(removed(), expected, "after news of the membership");
+  }
+});
