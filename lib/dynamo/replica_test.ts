@@ -325,7 +325,7 @@ Deno.test("forward: duplicates write once and get the same answer; a very late o
   bench.pass(300);
   bench.step({ kind: "peer", id: 4, from: NON_PRIMARY, request });
   const late = bench.response();
-  assert.ok(late.status === "error" && late.error.code === "too-late" && late.error.definite);
+  assert.ok(late.status === "error" && late.error.code === "too-late" && !late.error.definite);
 });
 
 Deno.test("forward: a node that is not a primary refuses, and names its ring version", () => {

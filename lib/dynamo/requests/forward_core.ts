@@ -9,7 +9,7 @@
 import type { Guarding } from "../types/guards.ts";
 import type { ClientReply, ClientRequest } from "../types/client_messages.ts";
 import type { CoordinatorChoice } from "../types/config.ts";
-import { type DynamoError, type ErrorCode, refusal } from "../types/errors.ts";
+import type { DynamoError, ErrorCode } from "../types/errors.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import { below, type Random, shuffled } from "../types/random.ts";
@@ -152,11 +152,12 @@ interface Sender {
   /** The sender's forwarded writes that are still remembered, by sequence number. */
   readonly known: IdTable<Known>;
   /**
-   * A write with a sequence number up to this value is refused unless it is in `known`, because it
-   * may already have been carried out or refused. Starts at 0 and only grows: when a write is
-   * forgotten, or refused for lack of room.
+   * The highest sequence number of a forgotten write, or 0. A write up to this number is refused
+   * unless it is in `known`, because it may already have been carried out.
    */
   forgottenTo: number;
+  /** The highest sequence number that was refused for lack of room, or 0. */
+  refusedTo: number;
 }
 
 type ForwardDecision =
@@ -199,19 +200,18 @@ export class KnownForwards {
       known.waiting.push(peerRequest);
       return { kind: "waiting" };
     }
-    if (
-      sender === undefined ||
-      this.out.guard("forward-forgotten", sequence <= sender.forgottenTo || this.isOutdated(sender))
-    ) {
+    if (sender === undefined || this.out.guard("forward-forgotten", this.isOld(sender, sequence))) {
       // The id is malformed, or so old that this node cannot tell whether the write is a duplicate.
+      // If this node's clock has jumped ahead, the sender may still wait for a write that was made
+      // and forgotten here. A definite refusal would let another owner make that write again.
       const why = `Request ${requestId} came too late: it may have been carried out already`;
-      return refused("too-late", why);
+      return refused("too-late", why, sender === undefined || sequence > sender.forgottenTo);
     }
     this.senders.set(sender.name, sender);
     if (this.count >= this.countMax) {
       // The sender will take this refusal as proof that nothing was written. So a duplicate of the
       // write must be refused too, even when there is room again.
-      sender.forgottenTo = sequence;
+      sender.refusedTo = sequence;
       return refused("overloaded", "This node remembers as many forwarded writes as it may");
     }
     sender.known.set(sequence, { waiting: [peerRequest], reply: null });
@@ -251,6 +251,10 @@ export class KnownForwards {
     }
   }
 
+  private isOld(sender: Sender, sequence: number): boolean {
+    return sequence <= Math.max(sender.forgottenTo, sender.refusedTo) || this.isOutdated(sender);
+  }
+
   private isOutdated({ origin, incarnation }: Sender): boolean {
     return incarnation < (this.floors.get(origin) ?? 0);
   }
@@ -263,12 +267,12 @@ export class KnownForwards {
     const match = /^([^/]{1,128})\/(\d{1,15})$/.exec(name);
     if (match === null) return undefined;
     const [origin, incarnation] = [match[1] as string, Number(match[2])];
-    return { name, origin, incarnation, known: new IdTable(), forgottenTo: 0 };
+    return { name, origin, incarnation, known: new IdTable(), forgottenTo: 0, refusedTo: 0 };
   }
 }
 
-function refused(code: ErrorCode, why: string): ForwardDecision {
-  return { kind: "answered", reply: { status: "error", error: refusal(code, why) } };
+function refused(code: ErrorCode, message: string, definite = true): ForwardDecision {
+  return { kind: "answered", reply: { status: "error", error: { code, message, definite } } };
 }
 
 /** Returns the id of a forwarded request. `sequence` must be at least 1. */

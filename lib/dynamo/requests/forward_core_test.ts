@@ -153,3 +153,18 @@ Deno.test("forward: whom it tries, how long, and what its failure says", () => {
   const leftMs = (afterMs: number) => forward.remainingMs(5_000_000 + afterMs * 1_000);
   assert.deepEqual([0, 100, 998, 999, 2_000].map(leftMs), [900, 810, 1, 1, 1]);
 });
+
+Deno.test("known forwards: a refusal is definite only if the write cannot have been made", () => {
+  const known = new KnownForwards(1, new Outbox());
+  const isDefinite = (requestId: string) => {
+    const decision = known.admit(requestId, 1);
+    assert.ok(decision.kind === "answered" && decision.reply.status === "error");
+    return decision.reply.error.definite;
+  };
+  assert.equal(admitted(known, "n1/2/1"), "new");
+  assert.equal(isDefinite("n1/2/3"), true, "there is no room");
+  known.forget("n1/2/1");
+  assert.equal(isDefinite("n1/2/1"), false, "the sender must not ask another owner");
+  assert.equal(isDefinite("n1/2/3"), true, "it was refused before");
+  assert.equal(isDefinite("n1/1/1"), true, "a sender on a backup may ask another owner");
+});

@@ -293,7 +293,8 @@ export type Question =
      *
      * - A new id is remembered for twice the write's timeout. A full table refuses the write.
      * - A duplicate of a write that the callee remembers gets the original's outcome.
-     * - A write whose id the callee may have let expire is refused with `too-late`.
+     * - A write whose id the callee may have let expire is refused with `too-late`. That refusal
+     *   is not definite if the callee has forgotten this write or a later one of the caller's boot.
      */
     readonly requestId: string;
     readonly request: ClientRequest;
