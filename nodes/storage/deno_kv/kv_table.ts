@@ -218,14 +218,12 @@ export class KvTable {
     this.#mark(atomic, commit.id, log.extent);
     const outcome = await outcomeOf(atomic);
     if (typeof outcome === "string") return this.#settled(commit, true, outcome);
-    if (outcome.code !== "io") {
-      this.#indeterminate = null;
-      throw outcome;
-    }
-    // The commit may have happened despite the error. For example, KV Connect's client retries a
+    // The commit may have happened despite any error. For example, KV Connect's client retries a
     // request whose answer was lost, and the service refuses the retry because the mark has
-    // changed.
-    if (await this.#readOutcome(commit) !== "happened") throw outcome;
+    // changed, or because a quota is used up.
+    if (await this.#readOutcome(commit) === "happened") return;
+    if (outcome.code !== "io") this.#indeterminate = null;
+    throw outcome;
   }
 
   /**
@@ -243,7 +241,8 @@ export class KvTable {
    */
   async #readOutcome(commit: Commit): Promise<"happened" | "fenced" | "open"> {
     const { value, versionstamp } = await this.reader.kv.get(MARK_KEY).catch((error) => {
-      throw storageErrorOf(error);
+      // The codes `full` and `read-only` would tell the caller that nothing was stored.
+      throw new StorageError("io", storageErrorOf(error).message, { cause: error });
     });
     if (versionstamp === this.versionstamp) return "open";
     const id = readMark(value)?.id ?? null;

@@ -206,3 +206,23 @@ Deno.test("table: a second writer of the same database is refused before it over
     });
   }
 });
+
+Deno.test("table: a commit that may have happened never fails as if the disk were full", async () => {
+  const quota = () => Promise.reject(new Error("quota exceeded"));
+  for (const isMarkReadable of [true, false]) {
+    await withFile(async (path) => {
+      const kv = await Deno.openKv(path);
+      const { table } = await KvTable.open(kv, MIB);
+      // The commit happens, but its answer is lost, and the service refuses the client's retry.
+      const atomic = kv.atomic();
+      const commit = atomic.commit.bind(atomic);
+      atomic.commit = () => commit().then(quota);
+      kv.atomic = () => atomic;
+      if (!isMarkReadable) kv.get = quota;
+      const committed = table.commit([[addressAt(1), frameFor(1, 1, 1)]]);
+      await (isMarkReadable ? committed : assert.rejects(committed, withCode("io")));
+      assert.equal(table.isIndeterminate, !isMarkReadable);
+      kv.close();
+    });
+  }
+});
