@@ -120,7 +120,10 @@ export class LocalRecords {
     const work = this.works.get(key);
     const withSent = read.kind === "request" && read.withSent === true;
     const ahead = (withSent ? work?.sent : work?.buffered) ?? NO_SIBLINGS;
-    this.reads.set(id, { key, read, ahead, isLost: this.owner.ownership.wasNeverComplete(key) });
+    // A read for a repair or a transfer gets no warning of a lost range. A reply has room for one
+    // warning only, and a transfer needs the one that passes on the mark of a lost record.
+    const isLost = !withSent && this.owner.ownership.wasNeverComplete(key);
+    this.reads.set(id, { key, read, ahead, isLost });
     this.owner.disk.onStart(id, out.now);
   }
 

@@ -356,3 +356,17 @@ Deno.test("disk: a store that ends after its request's timeout is heard of by no
     assert.deepEqual([answers(bench), bench.calls("replica.put")], [[], []]);
   }
 });
+
+Deno.test("a transfer gets the mark of a lost record, even from a range that was never complete", () => {
+  const { ring } = new ReplicaHarness("n1").replica;
+  const [self = "", peer = ""] = ring.primariesOfKey(KEY);
+  const neverComplete = [ring.range(ring.rangeOfKey(KEY)).start];
+  const state = { members: [], tokens: [], registers: [] };
+  const bench = new ReplicaHarness(self, {}, { membership: { state, marks: [], neverComplete } });
+  for (const [purpose, doubt] of [[{}, "lost"], [{ purpose: "repair" }, "damaged"]] as const) {
+    bench.asked(peer, { method: "replica.get", key: KEY, ...purpose });
+    const record = { key: KEY, siblings: [], isLost: true } as const;
+    bench.step({ kind: "loaded", id: bench.one("load").id, record });
+    assert.deepEqual(bench.answerTo(), { status: "record", siblings: [], doubt });
+  }
+});
