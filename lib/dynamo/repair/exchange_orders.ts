@@ -6,6 +6,7 @@
  * exchanges from beginning, but its answer waits in the queue.
  */
 import type { NodeContext } from "../node_context.ts";
+import type { Interval } from "../ring/ownership.ts";
 import type { AntiEntropyState, ExchangeOrder, ExchangeReport } from "../types/admin.ts";
 import { refusal } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
@@ -16,8 +17,11 @@ const ORDERS_MAX = 16;
 
 interface Order {
   readonly request: number;
-  /** The ranges to compare, or null for all ranges that this node shares with each peer. */
-  readonly ranges: readonly number[] | null;
+  /**
+   * The bounds of the ranges to compare, or null for all ranges that this node shares with each
+   * peer. The ranges' numbers would not do, because a join can change them while the order waits.
+   */
+  readonly intervals: readonly Interval[] | null;
   /** The peers with which a comparison of trees has yet to begin for this operator's request. */
   readonly peers: NodeId[];
   readonly exchanges: ExchangeReport[];
@@ -63,7 +67,7 @@ export class ExchangeOrders {
     const peers = exchange === null ? [] : this.coOwners(ranges);
     this.orders.push({
       request,
-      ranges,
+      intervals: ranges?.map((range) => node.ring.range(range)) ?? null,
       peers,
       exchanges: [],
       unreachable: [],
@@ -135,7 +139,9 @@ export class ExchangeOrders {
         order.peers.shift();
         order.unreachable.push(peer);
       } else {
-        const exchange = antiEntropy.begin(peer, order.ranges);
+        const ranges = order.intervals?.flatMap((interval) => node.ring.partsOf(interval))
+          .map(({ start }) => node.ring.rangeAt(start));
+        const exchange = antiEntropy.begin(peer, ranges ?? null);
         // Another tree comparison runs, or the trees are not ready. `onOver` or a tick tries again.
         if (exchange === null) return;
         order.peers.shift();

@@ -1,11 +1,12 @@
 /** Tests the exchanges that an operator orders: their ranges, peers and order, and the answer. */
 import assert from "node:assert/strict";
+import { changeBy } from "../../../tests/core/replica_harness.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { Replica } from "../replica.ts";
 import { makeInitialRing } from "../ring/initial_ring.ts";
 import { Ring } from "../ring/ring.ts";
 import type { AdminReply, ExchangeOrder } from "../types/admin.ts";
-import { type ClusterConfig, clusterConfig, type TunableConfig } from "../types/config.ts";
+import { type ClusterConfig, clusterConfig } from "../types/config.ts";
 import type { Effect, Event } from "../types/events.ts";
 import type { InitialClusterConfig } from "../types/initial_config.ts";
 import type { PeerRequest } from "../types/peer_messages.ts";
@@ -26,7 +27,7 @@ class Bench {
   private now = 1_000_000;
   private effects: Effect[] = [];
 
-  constructor(tuned: Partial<TunableConfig> = {}, self = 0) {
+  constructor(tuned: Partial<ClusterConfig> = {}, self = 0) {
     const initial = initialConfig(tuned);
     this.ring = new Ring(initial.ring, 3);
     const ids = [...this.ring.primariesOfKey(KEY), "n1", "n2", "n3", "n4", "n5"];
@@ -205,4 +206,29 @@ Deno.test("a request goes on after the trees were built again, also in a pause",
   bench.buildTrees();
   bench.pass(100);
   assert.notEqual(bench.call().to, first.to);
+});
+
+Deno.test("a waiting request compares the same keys after a join has renumbered the ranges", () => {
+  const bench = new Bench({
+    partitioning: "random-tokens",
+    tokensPerNode: 4,
+    antiEntropyIntervalMs: 100,
+  });
+  bench.buildTrees();
+  bench.order(1, { exchange: { key: KEY } });
+  const first = bench.call();
+  const member = { id: "n6", url: "http://n6", weight: 1 };
+  const state = changeBy({ kind: "join", member }, bench.replica.membership);
+  bench.step({ kind: "peer", id: 2, from: first.to, request: { method: "membership", state } });
+  const range = bench.replica.ring.rangeOfKey(KEY);
+  assert.notEqual(range, bench.ring.rangeOfKey(KEY));
+  const { trees } = bench.replica["node"];
+  bench.pass(100);
+  for (const { id } of bench.take("scan")) {
+    bench.step({ kind: "scanned", id, records: [], next: null });
+  }
+  assert.ok(trees.ready);
+  bench.take("call");
+  bench.step({ kind: "call-failed", id: first.id, undelivered: true, reason: "gone" });
+  assert.ok(bench.call().request.roots.some(([index]) => index === range));
 });
