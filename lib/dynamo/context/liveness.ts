@@ -101,12 +101,16 @@ export class Liveness {
   /**
    * Notes what a member reports of its boot and disk, and saves a new boot or incarnation. A new
    * boot may be ignored, for example while its disk could still prove to be a backup.
+   *
+   * A higher count of writes is saved by a later gossip tick. With gossip off there are no such
+   * ticks, and reports are rare, so the count is saved at once.
    */
   noteLife(peer: NodeId, life: Life, status: LifeStatus): void {
     if (!this.node.membership.isActive(peer)) return;
     const isNewStart = this.node.lives.note(peer, life, status);
     // This start of the peer is new to this node, so the failed calls may be from before it.
     if (isNewStart && this.node.detector.onContact(peer, this.node.out.now)) this.noteHealth(peer);
-    if (this.node.lives.isChanged) this.node.registry.save();
+    const { config, lives, registry } = this.node;
+    if (lives.isChanged || (lives.isBehind && config.gossipIntervalMs === 0)) registry.save();
   }
 }

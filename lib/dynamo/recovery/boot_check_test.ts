@@ -42,3 +42,13 @@ Deno.test("the lives of nodes that are no members are not remembered", () => {
   bench.asked("n9", { ...check, life: REMEMBERED });
   assert.equal(bench.replica.remembers("n9"), null);
 });
+
+Deno.test("without gossip, a peer's higher count of writes is saved at once", () => {
+  const bench = new ReplicaHarness(FIRST, { gossipIntervalMs: 0 });
+  const check = { method: "boot.check", status: "settled", membership: "" } as const;
+  bench.asked(SECOND, { ...check, life: REMEMBERED });
+  bench.saved();
+  const later = { ...REMEMBERED, writes: 55 };
+  bench.asked(SECOND, { ...check, life: later });
+  assert.deepEqual(bench.one("save").document.peers, [{ id: SECOND, ...later }]);
+});

@@ -143,8 +143,8 @@ export class BootChecks {
     const reply = this.answerTo(from, asked);
     doubts.onPeerW(from, asked.w);
     this.noteLife(from, asked.life, asked.status);
-    // Without gossip, the caller may never report its disk's state again, so this node saves a new
-    // boot or incarnation of the caller before it answers. With gossip, or to an `unconfirmed`
+    // Without gossip, the caller may never report its disk's state again, so this node saves what
+    // is new in the caller's report before it answers. With gossip, or to an `unconfirmed`
     // caller, the answer leaves at once: a restarted caller may take no writes until it has an
     // answer, and a full disk must not prolong that wait.
     const isNoted = node.config.gossipIntervalMs === 0 && asked.status !== "unconfirmed";
