@@ -166,15 +166,7 @@ export class Registry {
    * `isDurable` is false: without a save under way or due, the action would never run.
    */
   afterwards(next: Afterwards): void {
-    const waiting = this.isDirty ? this.next : this.current;
-    const { revision } = this;
-    // A `reconcile` action replaces an earlier one for the same peer that waits for the same save.
-    // Otherwise, while the disk fails, each answer to a boot check could add a waiting action.
-    const at = next.kind !== "reconcile"
-      ? -1
-      : waiting.findIndex(({ next: each }) => each.kind === "reconcile" && each.peer === next.peer);
-    if (at >= 0) waiting[at] = { next, revision };
-    else waiting.push({ next, revision });
+    enqueue(this.isDirty ? this.next : this.current, { next, revision: this.revision });
   }
 
   /** Notes that the membership has been saved, and returns the actions that waited for that. */
@@ -198,7 +190,9 @@ export class Registry {
    */
   onSaveFailed(): void {
     this.isSaving = false;
-    this.next = [...this.current, ...this.next].filter(({ next }) => !this.refuse(next));
+    const waiting = [...this.current, ...this.next];
+    this.next = [];
+    for (const each of waiting) if (!this.refuse(each.next)) enqueue(this.next, each);
     this.isDirty = true;
   }
 
@@ -230,4 +224,17 @@ export class Registry {
       node.out.call(peer, { method: "membership", state }, node.config.timeoutMs);
     }
   }
+}
+
+/**
+ * Adds an action to those that wait for one save. A `reconcile` action replaces an earlier one for
+ * the same peer. Otherwise, while the disk fails, each answer to a boot check could add an action.
+ */
+function enqueue(queue: Waiting[], added: Waiting): void {
+  const { next } = added;
+  const at = next.kind !== "reconcile"
+    ? -1
+    : queue.findIndex(({ next: each }) => each.kind === "reconcile" && each.peer === next.peer);
+  if (at >= 0) queue[at] = added;
+  else queue.push(added);
 }

@@ -125,3 +125,19 @@ Deno.test("registry: of all that waits for the disk, only the view of a peer rep
   const expected = [reply(1), reply(2), view("n2", 2), view("n3", 1), reply(3), reply(4)];
   assert.deepEqual(registry.onSaved(), expected);
 });
+
+Deno.test("registry: while saves fail, only the latest view of a peer waits", () => {
+  const { registry } = world();
+  const view = (part: number) => {
+    const state = { members: [], tokens: [], registers: [] };
+    return { kind: "reconcile", peer: "n2", theirs: { parts: [part], state } } as const;
+  };
+  registry.learn(leaving(1));
+  for (const part of [1, 2, 3]) {
+    registry.save();
+    registry.afterwards(view(part));
+    registry.onSaveFailed();
+    registry.save();
+  }
+  assert.deepEqual(registry.onSaved(), [view(3)]);
+});
