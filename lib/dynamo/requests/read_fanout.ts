@@ -64,20 +64,20 @@ export class ReadFanout extends Reads {
   private askReserve(conversation: Conversation, get: GetCoordinator): void {
     const { reserve } = get;
     if (reserve === null) return;
-    const heldBack = reserve.places.length;
     while (reserve.places.length > 0 && !isCovered(get)) {
+      // The deadline so far was for the replicas that were asked earlier.
+      reserve.lateAt = null;
       super.ask(conversation, get, reserve.places.shift() as Place);
     }
     const [next] = reserve.places;
-    const isWatched = reserve.lateAt !== null && reserve.places.length === heldBack;
-    if (next === undefined || isWatched) return;
+    if (next === undefined || reserve.lateAt !== null) return;
     reserve.lateAt = this.node.out.now + this.lateAfterUs(get, next);
     this.node.deadlines.add(reserve.lateAt, { kind: "read-late", conversation: get.id });
   }
 
   /**
    * Marks the replicas that a read awaits as late, and asks further replicas. Does nothing if the
-   * read has ended, or if {@link askReserve} has set a later deadline since.
+   * read has ended, or if {@link askReserve} has cleared or postponed the deadline since.
    */
   onLate(id: number): void {
     const conversation = this.node.conversations.find(id, GetCoordinator);

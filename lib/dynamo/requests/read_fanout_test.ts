@@ -149,3 +149,16 @@ Deno.test("read fan-out: a get that asks all repairs the replica that others lea
   reader.answer(THIRD, EMPTY);
   assert.deepEqual(reader.calls("replica.put").map(({ to }) => to), [THIRD]);
 });
+
+Deno.test("read fan-out: the last replica that is asked is not late by an earlier deadline", () => {
+  const reader = new Reader();
+  for (let i = 0; i < 2; i++) reader.read({ [SECOND]: 10, [THIRD]: 20 });
+  const latencyUs = () => reader.replica["node"].conversations.readLatency(THIRD)?.meanUs;
+  const before = latencyUs();
+  assert.deepEqual(reader.get({ sloppy: false }), [SECOND]);
+  reader.loaded(HELD);
+  reader.now += 29_000;
+  assert.deepEqual(reader.answer(SECOND, error("recovering")), [THIRD]);
+  reader.pass(1);
+  assert.equal(latencyUs(), before, "a wait of 1 ms is no sample");
+});
