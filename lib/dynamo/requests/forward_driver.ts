@@ -166,15 +166,16 @@ export class ForwardDriver {
 
   /**
    * Tries another coordinator for a get whose coordinator is late, unless an overload forbids that.
-   * A write is never repeated here, because the late coordinator may still be writing. A sloppy get
-   * skips candidates that are overdue or believed down. If none is left, this node coordinates the
-   * sloppy get, or fails it if this node is not a member.
+   * A write is never repeated here, because the late coordinator may still be writing. A member can
+   * coordinate a sloppy get itself. So it skips candidates that are overdue or believed down, and
+   * takes the get over if none is left. Any other get goes on waiting for the late coordinators.
    */
   onPatienceOver(conversation: Conversation, forward: ForwardCore): void {
     if (forward.request.method !== "get" || !this.mayRepeat(forward)) return;
     const { sloppy } = resolveOptions(forward.request, this.node.config);
-    if (sloppy) forward.drop((node) => !this.isWell(node));
-    if (sloppy && forward.candidatesLeft === 0) this.onNobodyLeft(conversation, forward);
+    const mayTakeOver = sloppy && this.node.isMember;
+    if (mayTakeOver) forward.drop((node) => !this.isWell(node));
+    if (mayTakeOver && forward.candidatesLeft === 0) this.onNobodyLeft(conversation, forward);
     else this.tryNext(conversation, forward);
   }
 

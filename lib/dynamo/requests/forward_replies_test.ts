@@ -190,3 +190,13 @@ Deno.test("forwarded: a coordinator refuses what it may not do, and carries a wr
   assert.equal(codeOf(owner.asked(OUTSIDER, forward(5))), "too-late");
   assert.equal(owner.replica.stats().forwardsKnown, 0);
 });
+
+Deno.test("forwarded: a node that is no member waits for its late coordinators", () => {
+  const harness = new ReplicaHarness("n9", { gossipIntervalMs: 0, patienceMs: 100 });
+  harness.step({ kind: "client", id: 1, request: GET });
+  for (let late = 0; late < 4; late++) harness.pass(100);
+  assert.deepEqual(harness.take("respond"), []);
+  const [first] = harness.calls("forward");
+  harness.step({ kind: "reply", id: first?.id ?? 0, reply: { status: "forwarded", reply: DONE } });
+  assert.deepEqual(harness.response(), DONE);
+});
