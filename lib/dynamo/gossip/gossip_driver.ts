@@ -121,9 +121,7 @@ export class GossipDriver {
     const { node } = this;
     this.gossip.onChange();
     const peers = new Set(this.peers);
-    for (const peer of peers) {
-      node.detector.watch(peer, this.gossip.intervalUsOf(peer), node.out.now);
-    }
+    this.watchPeers();
     node.detector.forgetOthers(peers);
     this.gossip.keepOnly(peers);
     node.lives.keepOnly(peers);
@@ -133,12 +131,15 @@ export class GossipDriver {
   }
 
   start(): void {
-    const { node } = this;
-    if (node.config.gossipIntervalMs === 0) return;
-    for (const peer of this.peers) {
-      node.detector.watch(peer, this.gossip.intervalUsOf(peer), node.out.now);
-    }
-    this.scheduleTick();
+    this.watchPeers();
+    if (this.node.config.gossipIntervalMs !== 0) this.scheduleTick();
+  }
+
+  /** Lets the failure detector watch all peers. With gossip off, every peer counts as up. */
+  private watchPeers(): void {
+    const { config, detector, out } = this.node;
+    if (config.gossipIntervalMs === 0) return;
+    for (const peer of this.peers) detector.watch(peer, this.gossip.intervalUsOf(peer), out.now);
   }
 
   onTick(): void {

@@ -255,3 +255,17 @@ Deno.test("gossiping: a peer that knows other lives is sent a digest", () => {
     assert.deepEqual(digests, [[call?.to, 1]]);
   }
 });
+
+Deno.test("with gossip off, no peer is reported down, even after the ring has changed", () => {
+  const bench = new ReplicaHarness("n1", { gossipIntervalMs: 0 });
+  bench.step({ kind: "start" });
+  const state = afterLeave(bench.replica, "n1", "n5", false).state();
+  bench.asked("n2", { method: "membership", state });
+  bench.saved();
+  const calls = bench.take("call");
+  assert.ok(calls.length > 0);
+  for (const { id } of calls) {
+    bench.step({ kind: "call-failed", id, undelivered: true, reason: "refused" });
+  }
+  assert.deepEqual(bench.take("emit").filter((each) => each.observation.type === "node-down"), []);
+});
