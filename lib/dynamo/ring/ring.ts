@@ -114,7 +114,7 @@ export class Ring {
   /** Returns the range's primaries, followed by the stand-ins in the order of the walk. */
   preferenceList(range: number): readonly NodeId[] {
     const primaries = this.primaries(range);
-    const others = this.walk(range, this.state.members.length)
+    const others = this.walk(range, this.holderCount)
       .filter((id) => !primaries.includes(id));
     return [...primaries, ...others];
   }

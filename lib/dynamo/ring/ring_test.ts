@@ -337,3 +337,19 @@ Deno.test("ring: shares of the circle, however small, and over its top", () => {
   const [low, high] = [`5${"0".repeat(30)}1`, `5${"0".repeat(30)}2`];
   assert.deepEqual([shareBetween(low, high), shareBetween(high, low)], [0, 1]);
 });
+
+Deno.test("ring: a preference list has every member, also while a leaving node holds tokens", () => {
+  const plan = {
+    partitioning: "equal-partitions",
+    partitions: 16,
+    tokensPerNode: 1,
+    n: 2,
+  } as const;
+  const state = makeInitialRing(membersOf(5), plan, SeededRandom.from(1));
+  const members = state.members.slice(1);
+  const ring = new Ring({ ...state, members }, 2);
+  for (const range of ring.ranges) {
+    const listed = ring.preferenceList(range);
+    assert.deepEqual(members.filter(({ id }) => !listed.includes(id)), []);
+  }
+});
