@@ -3,7 +3,6 @@ import type { NodeContext } from "../node_context.ts";
 import type { RecoveryState } from "../types/boot.ts";
 import type { Copying } from "./copying.ts";
 import type { Restore } from "./restore.ts";
-import { servingOf } from "./trust.ts";
 
 /**
  * Returns the state of the node's recovery for `/status`. The status is `settled` when:
@@ -13,8 +12,8 @@ import { servingOf } from "./trust.ts";
  * - After a refill, the node has no range that it has stopped serving, or ranges are moving anyway.
  *
  * A settled node may still be copying ranges after a removal, or copying a lost range. A node that
- * waits for a restore from snapshots is `unconfirmed`. A node that serves nothing because its disk
- * seems outdated or has missed a restore is judged by its earlier state, and so may be `settled`.
+ * waits for a restore from snapshots is `unconfirmed`. So is a node that serves nothing because its
+ * disk seems outdated or has missed a restore.
  */
 export function recoveryStateOf(
   node: NodeContext,
@@ -31,9 +30,9 @@ export function recoveryStateOf(
     return { status: "unconfirmed", cause, ranges: 0, waitingFor, restoring, ...otherSideField };
   }
   const { neverComplete, copies } = holdings;
-  const serving = servingOf(recovery.trust);
-  const isDone = serving.state === "confirmed" || serving.state === "refilled";
-  const awaitsEpochs = serving.state === "refilled" && membership.hasFences &&
+  const { trust } = recovery;
+  const isDone = trust.state === "confirmed" || trust.state === "refilled";
+  const awaitsEpochs = trust.state === "refilled" && membership.hasFences &&
     ring.steps.length === 0;
   const isSettled = isDone && !awaitsEpochs && !holdings.hasCopyFor("new-owner") &&
     !copying.isAwaited;
@@ -41,8 +40,8 @@ export function recoveryStateOf(
     .some(({ id, dataId }) => membership.restored?.absent.includes(`${id}/${dataId}`));
   const missing = new Map(doubts.missing.map(({ id, dataId }) => [id + dataId, { id, dataId }]));
   return {
-    status: isSettled ? "settled" : isDone || "cause" in serving ? "recovering" : "unconfirmed",
-    cause: !isDone && "cause" in serving ? serving.cause : null,
+    status: isSettled ? "settled" : isDone || "cause" in trust ? "recovering" : "unconfirmed",
+    cause: !isDone && "cause" in trust ? trust.cause : null,
     ranges: copies.size,
     waitingFor: isSettled || waitingFor.length > 0 ? waitingFor : membership.peers,
     ...(lacksSnapshots ? { lacksSnapshots } : {}),

@@ -59,3 +59,11 @@ Deno.test("a disk that lacks something says so at every start until it is comple
     assert.equal(bench.calls("boot.check").length, 4, "each peer is asked once");
   }
 });
+
+Deno.test("a disk that a restore has abandoned is not settled", () => {
+  const bench = new ReplicaHarness("n1");
+  bench.step({ kind: "start" });
+  bench.asked("n2", { method: "gossip.states", states: [], timeline: 1_000 });
+  assert.match(bench.replica.diskSuspicion ?? "", /went on without this disk/);
+  assert.equal(bench.replica.recovery.status, "unconfirmed");
+});
