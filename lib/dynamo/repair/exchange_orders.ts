@@ -2,8 +2,8 @@
  * Queues *orders*: an operator's requests to run or pause anti-entropy. An order to run it begins
  * one exchange with each peer that shares a requested range, and is answered after the last
  * exchange. A node runs one exchange of its own at a time, so an order may have to wait. Peers that
- * are believed down are skipped, and reported as unreachable. A pause at once keeps periodic
- * exchanges from beginning, but its answer waits in the queue.
+ * are believed down are skipped, and reported as unreachable. A pause keeps periodic exchanges
+ * from beginning. An order that compares nothing, such as a pause, is answered at once.
  */
 import type { NodeContext } from "../node_context.ts";
 import type { Interval } from "../ring/ownership.ts";
@@ -61,10 +61,11 @@ export class ExchangeOrders {
       return;
     }
     if (pause !== undefined) antiEntropy.paused = pause;
+    if (exchange === null) return this.answer({ request, exchanges: [], unreachable: [] });
     // Begin to reread the tree leaves whose hashes may be wrong. Otherwise such a leaf could differ
     // in every exchange until the next tick.
-    if (exchange !== null) node.trees.resume(node.out);
-    const peers = exchange === null ? [] : this.coOwners(ranges);
+    node.trees.resume(node.out);
+    const peers = this.coOwners(ranges);
     this.orders.push({
       request,
       intervals: ranges?.map((range) => node.ring.range(range)) ?? null,
@@ -132,9 +133,7 @@ export class ExchangeOrders {
       const [peer] = order.peers;
       if (peer === undefined) {
         this.orders.shift();
-        const { exchanges, unreachable } = order;
-        const { state } = antiEntropy;
-        node.out.respond(order.request, { status: "anti-entropy", state, exchanges, unreachable });
+        this.answer(order);
       } else if (!node.liveness.isUp(peer)) {
         order.peers.shift();
         order.unreachable.push(peer);
@@ -148,5 +147,11 @@ export class ExchangeOrders {
         order.exchange = exchange;
       }
     }
+  }
+
+  private answer(order: Pick<Order, "request" | "exchanges" | "unreachable">): void {
+    const { request, exchanges, unreachable } = order;
+    const { state } = this.antiEntropy;
+    this.node.out.respond(request, { status: "anti-entropy", state, exchanges, unreachable });
   }
 }

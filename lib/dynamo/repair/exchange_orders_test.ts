@@ -232,3 +232,12 @@ Deno.test("a waiting request compares the same keys after a join has renumbered 
   bench.step({ kind: "call-failed", id: first.id, undelivered: true, reason: "gone" });
   assert.ok(bench.call().request.roots.some(([index]) => index === range));
 });
+
+Deno.test("a pause is answered at once, so that it takes no place among the waiting requests", () => {
+  const bench = new Bench();
+  bench.buildTrees();
+  bench.order(1, { exchange: {} });
+  bench.order(2, { exchange: null, pause: true });
+  const [[id, reply] = []] = bench.answers();
+  assert.deepEqual([id, reply?.status === "anti-entropy" && reply.state.paused], [2, true]);
+});
