@@ -130,10 +130,10 @@ const HANDLERS: {
     onReply: ({ listings }, slice, reply, from) => listings.onReply(slice, from, reply),
     onFailed: ({ listings }, slice, { to, reason }) => listings.onCallFailed(slice, to, reason),
     onTimeout: ({ listings }, slice) => listings.finish(slice),
-    onPatienceOver: ({ node, listings }, slice) => {
-      listings.onPatienceOver(slice);
+    onPatienceOver: ({ listings }, slice) => {
+      const nextAt = listings.onPatienceOver(slice);
       // A scan can be slow on a healthy node, so the failure detector is not told of late scans.
-      return { nodes: [], key: null, nextAt: node.out.now + node.calls.patienceUs(node.config) };
+      return { nodes: [], key: null, nextAt };
     },
   },
   "forward": {

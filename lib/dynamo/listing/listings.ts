@@ -93,9 +93,10 @@ export class Listings {
   private ask(slice: Slice, to: NodeId): void {
     const { calls, out, self } = this.node;
     const { id, asked, failures, page, request } = slice.coordinator;
-    if (asked.includes(to)) return;
-    asked.push(to);
-    if (to !== self) return void calls.send(slice, to, request, page.leftMs(out.now));
+    if (asked.has(to)) return;
+    const timeoutMs = page.leftMs(out.now);
+    asked.set(to, out.now + calls.patienceUs({ timeoutMs }));
+    if (to !== self) return void calls.send(slice, to, request, timeoutMs);
     const error = this.scans.start({ conversation: id }, request);
     if (error === null) return;
     failures.set(self, error);
@@ -147,13 +148,21 @@ export class Listings {
     this.onReply(slice, to, { status: "error", error: refusal("quorum-not-met", reason) });
   }
 
-  onPatienceOver(slice: Slice): void {
-    const { silent, late } = slice.coordinator;
-    for (const node of silent.filter((each) => !late.has(each))) {
-      late.add(node);
-      this.replace(slice, node);
+  /** Makes up for the nodes that have become late, and returns when to check again. */
+  onPatienceOver(slice: Slice): Micros {
+    const { calls, config, out: { now } } = this.node;
+    const { asked, silent, late } = slice.coordinator;
+    let nextAt = now + calls.patienceUs(config);
+    for (const [node, lateAt] of [...asked]) {
+      if (!silent.includes(node) || late.has(node)) continue;
+      if (now < lateAt) nextAt = Math.min(nextAt, lateAt);
+      else {
+        late.add(node);
+        this.replace(slice, node);
+      }
     }
     this.onProgress(slice);
+    return nextAt;
   }
 
   private onProgress(slice: Slice): void {

@@ -7,6 +7,7 @@ import { restOfRange, ZERO } from "../ring/span.ts";
 import type { ErrorReply } from "../types/client_messages.ts";
 import { refusal } from "../types/errors.ts";
 import type { ListReply, ListRequest, SliceReply } from "../types/listing.ts";
+import { SliceCoordinator } from "./slice_coordinator.ts";
 import type { Siblings } from "../versions/versions.ts";
 
 const VALUE: Siblings = [{
@@ -224,4 +225,23 @@ Deno.test("listing: the stand-in of an owner that is down is heard, even if R ow
   cluster.page({}, asker);
   ok(cluster.at(asker).replica.suspects(down));
   deepEqual(cluster.page({}, asker).keys, ["k0"]);
+});
+
+Deno.test("listing: a node is late only when it has been silent for all of patienceMs", () => {
+  const { ring } = new ReplicaHarness("n1").replica;
+  const self = IDS.find((id) => !ring.primaries(ring.rangeAt(ZERO)).includes(id)) as string;
+  const node = new ReplicaHarness(self, { gossipIntervalMs: 0, patienceMs: 500 });
+  node.step({
+    kind: "client",
+    id: 1,
+    request: { method: "list", prefix: "", start: ZERO, limit: 9 },
+  });
+  const [first] = node.calls("replica.list");
+  node.now += 400_000;
+  node.step({ kind: "call-failed", id: first?.id ?? 0, undelivered: false, reason: "reset" });
+  const slice = node.replica["node"].conversations.find(1, SliceCoordinator)?.coordinator;
+  node.pass(100);
+  equal(slice?.late.size, 2, "two owners are late, but not the stand-in of the third");
+  node.pass(400);
+  equal(slice?.late.size, 3);
 });

@@ -9,7 +9,7 @@ import type { Placement } from "../ring/placement.ts";
 import { md5Of, positionAfter } from "../ring/position.ts";
 import { earlierEnd, isBelow, type Span } from "../ring/span.ts";
 import { type DynamoError, type ErrorCode, refusal } from "../types/errors.ts";
-import type { NodeId } from "../types/ids.ts";
+import type { Micros, NodeId } from "../types/ids.ts";
 import type { SliceReply, SliceRequest } from "../types/listing.ts";
 import type { KeyPlace } from "../types/records.ts";
 import { compareText } from "../util/compare.ts";
@@ -19,9 +19,10 @@ import type { Page } from "./page.ts";
 
 export class SliceCoordinator {
   readonly kind = "slice";
-  readonly asked: NodeId[] = [];
+  /** The nodes that were asked, each with the time from which its answer is late. */
+  readonly asked = new Map<NodeId, Micros>();
   /**
-   * The asked nodes that were still silent at a check, made every `patienceMs`. This slice of the
+   * The asked nodes that were still silent `patienceMs` after they were asked. This slice of the
    * listing can succeed without a late node, but that node's answer still counts if it arrives.
    */
   readonly late = new Set<NodeId>();
@@ -38,7 +39,9 @@ export class SliceCoordinator {
   ) {}
 
   get silent(): NodeId[] {
-    return this.asked.filter((node) => !this.replies.has(node) && !this.failures.has(node));
+    return [...this.asked.keys()].filter((node) =>
+      !this.replies.has(node) && !this.failures.has(node)
+    );
   }
 
   /**
@@ -116,7 +119,7 @@ export class SliceCoordinator {
 
   private whyUncounted(owner: NodeId): string {
     if (this.replies.has(owner)) return "it was removed";
-    if (!this.asked.includes(owner)) return "it was not asked, as it seemed down or slow";
+    if (!this.asked.has(owner)) return "it was not asked, as it seemed down or slow";
     return this.failures.get(owner)?.message ?? "no answer in time";
   }
 
