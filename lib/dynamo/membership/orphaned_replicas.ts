@@ -164,7 +164,7 @@ export class OrphanedReplicas {
     if (this.isPassOver) return;
     // A busy disk slows the scan down but does not stop it. Clients may keep the disk busy for
     // ever, and a node cannot leave until it has dropped its orphaned copies.
-    const isTime = node.out.now - this.lookedAt >= BUSY_PAGE_MS * MICROS_PER_MS;
+    const isTime = Math.abs(node.out.now - this.lookedAt) >= BUSY_PAGE_MS * MICROS_PER_MS;
     if (node.disk.isBusy(node.out.now) && !isTime) return;
     if (this.cursor === null) this.isDirty = false;
     this.nextPage();

@@ -345,3 +345,17 @@ Deno.test("orphans: a late answer to an earlier pass changes nothing", () => {
   answer(harness, second, REFUSED);
   assert.equal(harness.replica.isAtRest, true);
 });
+
+Deno.test("orphans: a clock that is set back does not stop the scan of a busy disk", () => {
+  const harness = former();
+  harness.now += 3_600_000_000;
+  for (let scan = nextScan(harness); scan !== undefined; scan = nextScan(harness)) {
+    harness.step({ kind: "scanned", id: scan.id, records: [], next: null });
+  }
+  harness.now -= 3_600_000_000;
+  harness.keepDiskBusy();
+  harness.replica["parts"].orphanedReplicas.onLeftBehind();
+  const state = afterLeave(harness.replica, SELF, "n5", false).state();
+  harness.asked("n2", { method: "membership", state });
+  assert.notEqual(nextScan(harness, 10), undefined);
+});
