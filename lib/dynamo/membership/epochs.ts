@@ -30,6 +30,7 @@ import type { Membership } from "./membership.ts";
  * have written the list. The protocol assumes, but does not check, that a writer advances a range
  * only a few times without its successor hearing of it. A writer that is cut off is unlikely to get
  * far: before each move, a live sender must fence (stop serving) the range in the present epoch.
+ * Hole 9 in docs/guarantees.md says what happens otherwise.
  */
 const UNHEARD_MAX = 100;
 
