@@ -180,7 +180,8 @@ const HANDLERS: {
   },
   "handoff": {
     ...background<HintDelivery>(
-      ({ handoff }, { coordinator }, reply) => handoff.onReply(coordinator, reply),
+      ({ handoff }, conversation, reply) =>
+        handoff.onReply(conversation, conversation.coordinator, reply),
       ({ handoff }, delivery) => handoff.onFailed(delivery),
     ),
     onRecord: ({ handoff }, conversation, record) =>

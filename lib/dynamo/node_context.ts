@@ -8,6 +8,7 @@ import { Calls } from "./context/calls.ts";
 import { Hedges } from "./context/hedges.ts";
 import { Liveness } from "./context/liveness.ts";
 import { LocalOwnership } from "./context/local_ownership.ts";
+import { RecordWindow } from "./context/record_window.ts";
 import { Requests } from "./context/requests.ts";
 import { newCounters } from "./counters.ts";
 import type { Due } from "./due.ts";
@@ -69,6 +70,7 @@ export class NodeContext {
   readonly liveness: Liveness = new Liveness(this);
   readonly ownership: LocalOwnership = new LocalOwnership(this);
   readonly requests: Requests = new Requests(this);
+  readonly window: RecordWindow = new RecordWindow(this);
 
   constructor(
     readonly initialConfig: InitialClusterConfig,
@@ -132,6 +134,7 @@ export class NodeContext {
   onRing(before: Ring, after: Ring): void {
     this.removal.onRing();
     this.conversations.onRing();
+    this.window.forgetIdle();
     this.recovery.onRing(before, after);
   }
 }

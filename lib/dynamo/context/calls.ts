@@ -46,8 +46,12 @@ export class Calls {
   }
 
   /** Sends a call with a timeout of its own, for background work that may need many calls. */
-  ask(conversation: Conversation, to: NodeId, request: PeerRequest): void {
-    const { timeoutMs } = this.node.config;
+  ask(
+    conversation: Conversation,
+    to: NodeId,
+    request: PeerRequest,
+    timeoutMs = this.node.config.timeoutMs,
+  ): void {
     const call = this.send(conversation, to, request, timeoutMs);
     const { id } = conversation.coordinator;
     const at = this.node.out.now + timeoutMs * MICROS_PER_MS;

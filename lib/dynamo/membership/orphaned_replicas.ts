@@ -13,6 +13,7 @@
  * A missing disk that has returned offers all its records to their owners in the same way, but
  * keeps the records that it owns (`recovery/copying.ts`).
  */
+import type { Mover, Turn } from "../context/record_window.ts";
 import type { NodeContext } from "../node_context.ts";
 import { withEra } from "../repair/era.ts";
 import { hexOf, recordDigest, type TreeHash } from "../repair/merkle.ts";
@@ -20,6 +21,7 @@ import type { Ring } from "../ring/ring.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
+import { valueBytes } from "../versions/value_bytes.ts";
 import type { Siblings } from "../versions/versions.ts";
 
 /** While the disk is busy, the scan for orphaned copies reads at most one page in this interval. */
@@ -38,7 +40,15 @@ export class OrphanCall {
     readonly owner: NodeId,
     /** The keys that the owner is asked about, with the digests of the records as found here. */
     readonly keys: readonly KeyDigest[],
+    /** The turn on the link, if the call sends a record or asks about one for the last time. */
+    readonly turn: Turn | null = null,
   ) {}
+}
+
+/** A record that is about to be sent to an owner that lacks it. */
+interface Offer {
+  readonly listed: KeyDigest;
+  readonly owner: NodeId;
 }
 
 /** A record that waits for its owners to confirm that they hold it. */
@@ -62,7 +72,7 @@ interface Question {
   looking: number;
 }
 
-export class OrphanedReplicas {
+export class OrphanedReplicas implements Mover<Offer> {
   /**
    * True if the whole disk must be scanned for orphaned copies again. The flag is cleared when such
    * a pass begins, so a change during a pass leads to another whole pass.
@@ -249,29 +259,32 @@ export class OrphanedReplicas {
     }
   }
 
-  private call(owner: NodeId, keys: readonly KeyDigest[]): void {
+  private call(owner: NodeId, keys: readonly KeyDigest[], turn: Turn | null = null): void {
     const { node } = this;
-    const call = new OrphanCall(node.out.nextId(), owner, keys);
+    const call = new OrphanCall(node.out.nextId(), owner, keys, turn);
     const conversation = node.conversations.add(call, { kind: "self" });
-    node.calls.ask(conversation, owner, { method: "orphan.check", keys });
+    node.calls.ask(conversation, owner, { method: "orphan.check", keys }, turn?.timeoutMs);
   }
 
   onReply(call: OrphanCall, reply: PeerReply): void {
-    this.node.conversations.end(call.id);
-    if (reply.status === "missing") {
-      const missing = new Set(reply.keys);
-      for (const each of call.keys) {
-        if (!missing.has(each[0])) this.confirm(each, call.owner);
-        else this.send(each, call.owner);
-      }
-    } else if (reply.status === "stored") {
-      for (const each of call.keys) this.confirm(each, call.owner);
-    } else this.giveUp(call.owner, call.keys);
+    const { id, owner, keys, turn } = call;
+    if (reply.status !== "missing" && reply.status !== "stored") return this.onFailed(call);
+    this.node.conversations.end(id);
+    const missing = new Set(reply.status === "missing" ? reply.keys : []);
+    for (const listed of keys) {
+      const bytes = valueBytes(this.asked(listed)?.record.siblings ?? []);
+      if (!missing.has(listed[0])) {
+        if (turn !== null) this.node.window.end(turn, reply.status === "stored" ? bytes : 0);
+        this.confirm(listed, owner);
+      } else if (turn === null) this.node.window.enter(owner, bytes, this, { listed, owner });
+      else this.send({ listed, owner }, turn);
+    }
   }
 
-  onFailed(call: OrphanCall): void {
-    this.node.conversations.end(call.id);
-    this.giveUp(call.owner, call.keys);
+  onFailed({ id, owner, keys, turn }: OrphanCall): void {
+    this.node.conversations.end(id);
+    if (turn !== null) this.node.window.end(turn, null);
+    this.giveUp(owner, keys);
   }
 
   /** Returns the record with this key and digest, if its owners are still being asked about it. */
@@ -280,16 +293,28 @@ export class OrphanedReplicas {
     return copy?.digest === digest ? copy : undefined;
   }
 
-  private send(each: KeyDigest, owner: NodeId): void {
+  /**
+   * Sends a small record at once, and first asks about a large one again. A new owner confirms
+   * nothing until it has heard that it is an owner, and on a slow link that news can be late.
+   */
+  onTurn(offer: Offer, turn: Turn): void {
+    if (turn.share === null) this.send(offer, turn);
+    else this.call(offer.owner, [offer.listed], turn);
+  }
+
+  private send({ listed, owner }: Offer, turn: Turn): void {
     const { node } = this;
-    const copy = this.asked(each);
-    if (copy === undefined) return;
-    const [key] = each;
-    const call = new OrphanCall(node.out.nextId(), owner, [each]);
+    const copy = this.asked(listed);
+    if (copy === undefined) return node.window.end(turn, 0);
+    const { key, siblings } = copy.record;
+    const call = new OrphanCall(node.out.nextId(), owner, [listed], turn);
     const conversation = node.conversations.add(call, { kind: "self" });
-    const { siblings } = copy.record;
     const put = { method: "replica.put", key, siblings, purpose: "repair" } as const;
-    node.calls.ask(conversation, owner, withEra(put, copy.era));
+    node.calls.ask(conversation, owner, withEra(put, copy.era), turn.timeoutMs);
+  }
+
+  onPeerDown({ listed, owner }: Offer): void {
+    this.giveUp(owner, [listed]);
   }
 
   private confirm(each: KeyDigest, owner: NodeId): void {

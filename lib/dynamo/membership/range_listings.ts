@@ -121,8 +121,9 @@ export class RangeListings {
     const known = records.filter(({ key }) => !listing.sent.includes(key));
     const all = [...known, ...unknown.map((key) => ({ key, siblings: [] }))];
     const keys = digestsWithin(all, listing.start, listing.end);
-    const { out, boot: { bootNumber } } = this.node;
-    out.respond(listing.request, { status: "keys", keys, next, bootNumber, ...listing.lacks });
+    const { out, window, boot: { bootNumber } } = this.node;
+    const page = { keys, next, large: window.largeOf(records) };
+    out.respond(listing.request, { status: "keys", ...page, bootNumber, ...listing.lacks });
   }
 
   /** Refuses the peer's request for keys, if one waits for this failed or incomplete scan. */

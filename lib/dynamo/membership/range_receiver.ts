@@ -4,8 +4,10 @@
  * `range_listings.ts` is the side of its source. A transfer that fails, or is cut short by a crash,
  * starts again and skips the records that are already equal on both nodes.
  */
+import type { Mover, Turn } from "../context/record_window.ts";
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
+import type { TreeHash } from "../repair/merkle.ts";
 import type { Interval } from "../ring/ownership.ts";
 import type { Position } from "../ring/position.ts";
 import type { OwnerStep } from "../ring/ring.ts";
@@ -14,6 +16,7 @@ import type { NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { KeyPlace, StoredRecord } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
+import { replyBytes } from "../versions/message_bytes.ts";
 import { digestsWithin, RangeListings, scanRange } from "./range_listings.ts";
 import { exactRange } from "./range_requests.ts";
 import { KeyPull, RangeTransfer } from "./range_transfer.ts";
@@ -29,7 +32,15 @@ interface RecoveryPart {
   onCopied(transfer: RangeTransfer, owner: NodeId, isMerged: boolean): void;
 }
 
-export class RangeReceiver {
+/** A listed key whose record a transfer is about to fetch. */
+interface WantedKey {
+  readonly transfer: RangeTransfer;
+  readonly source: NodeId;
+  readonly key: string;
+  readonly digest: TreeHash;
+}
+
+export class RangeReceiver implements Mover<WantedKey> {
   recovery: RecoveryPart | null = null;
   /** The ids of the transfers and recovery copies under way, by the start of their range. */
   private readonly underWay = new Map<Position, number>();
@@ -244,10 +255,8 @@ export class RangeReceiver {
       if (transfer.pulling > 0 && !node.conversations.hasRoom) break;
       const next = transfer.startPull(node.config.transferKeysMax);
       if (next === undefined) break;
-      const pull = new KeyPull(node.out.nextId(), transfer.id, source, next[0], next[1]);
-      const own = node.conversations.add(pull, { kind: "self" });
-      const get = { method: "replica.get", key: pull.key, purpose: "repair" } as const;
-      this.node.calls.ask(own, source, { ...get, ...transfer.sameLife });
+      const [key, digest] = next;
+      node.window.enter(source, transfer.bytesOf(key), this, { transfer, source, key, digest });
     }
     if (!transfer.isPageDone) return;
     if (transfer.hasFailed) {
@@ -258,7 +267,21 @@ export class RangeReceiver {
     this.askPage(conversation, transfer);
   }
 
+  onTurn({ transfer, source, key, digest }: WantedKey, turn: Turn): void {
+    const { node } = this;
+    const pull = new KeyPull(node.out.nextId(), transfer.id, key, digest, turn);
+    const own = node.conversations.add(pull, { kind: "self" });
+    const get = { method: "replica.get", key, purpose: "repair" } as const;
+    node.calls.ask(own, source, { ...get, ...transfer.sameLife }, turn.timeoutMs);
+  }
+
+  onPeerDown(wanted: WantedKey): void {
+    this.onKeyOver(wanted.transfer.id, wanted, false);
+  }
+
   onRecord(pull: KeyPull, reply: PeerReply): void {
+    // The link is free for the next record while this one is being stored.
+    this.node.window.end(pull.turn, reply.status === "record" ? replyBytes(reply) : null);
     if (
       reply.status !== "record" ||
       this.node.out.guard("answer-outdated", this.node.conversations.hasOutdated(pull.id))
@@ -280,10 +303,15 @@ export class RangeReceiver {
 
   finishPull(pull: KeyPull, wentWell: boolean): void {
     this.node.conversations.end(pull.id);
-    const { conversation, transfer } = this.find(pull.transfer);
+    this.node.window.end(pull.turn, null);
+    this.onKeyOver(pull.transfer, pull, wentWell);
+  }
+
+  private onKeyOver(id: number, { key, digest }: KeyPull | WantedKey, wentWell: boolean): void {
+    const { conversation, transfer } = this.find(id);
     transfer.endPull();
     if (wentWell) {
-      transfer.onPulled(pull.key, pull.digest);
+      transfer.onPulled(key, digest);
       this.node.counters.keysTaken++;
     } else transfer.hasFailed = true;
     this.pump(conversation, transfer);

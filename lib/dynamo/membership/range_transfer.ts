@@ -17,6 +17,7 @@
  * A *recovery copy* (`recovery/holdings.ts`) uses phases 1 and 2 to merge what one other owner
  * holds. It sets no fence and changes no register.
  */
+import type { Turn } from "../context/record_window.ts";
 import { hexOf, recordDigest, type TreeHash } from "../repair/merkle.ts";
 import type { Position } from "../ring/position.ts";
 import type { TransferPhase } from "../types/admin.ts";
@@ -56,7 +57,9 @@ export class RangeTransfer {
   private readonly covered = new Map<string, TreeHash>();
   /** The keys of the current page that have yet to be fetched. */
   readonly queue: KeyDigest[] = [];
-  /** The number of keys that are being fetched or stored. */
+  /** The sizes of the current page's large records; null if the source does not tell them. */
+  private large: ReadonlyMap<string, number> | null = null;
+  /** The number of keys that wait for their turn on the link, or are being fetched or stored. */
   pulling = 0;
   /**
    * True if a key could not be fetched or stored. The transfer then ends after the current page.
@@ -147,6 +150,11 @@ export class RangeTransfer {
     return next;
   }
 
+  /** Returns the size of a record of the current page: 0 if it is small, and null if unknown. */
+  bytesOf(key: string): number | null {
+    return this.large === null ? null : this.large.get(key) ?? 0;
+  }
+
   endPull(): void {
     this.pulling--;
     assert(this.pulling >= 0, "keys under way are never negative", this.pulling);
@@ -158,7 +166,7 @@ export class RangeTransfer {
 
   /** Takes in a page of a source's keys, and queues those whose records this node may lack. */
   onPage(
-    { keys, next, incomplete, bootNumber, missing = [] }: PeerReply & { status: "keys" },
+    { keys, next, large, incomplete, bootNumber, missing = [] }: PeerReply & { status: "keys" },
   ): void {
     // Reports of missing disks are taken from a node's first page of keys. A node that finishes
     // refilling its own disk between two pages stops reporting them, but it listed its first page
@@ -167,6 +175,7 @@ export class RangeTransfer {
     this.isSourceIncomplete ||= incomplete === true;
     if (bootNumber !== undefined) this.sameLife = { listedBy: bootNumber };
     this.after = next;
+    this.large = large === undefined ? null : new Map(large.map(([key, bytes]) => [key, bytes]));
     for (const entry of keys) {
       if (entry[1] === UNKNOWN || this.covered.get(entry[0]) !== entry[1]) this.queue.push(entry);
     }
@@ -198,8 +207,8 @@ export class KeyPull {
   constructor(
     readonly id: number,
     readonly transfer: number,
-    readonly source: NodeId,
     readonly key: string,
     readonly digest: TreeHash,
+    readonly turn: Turn,
   ) {}
 }

@@ -19,7 +19,7 @@ import { assert } from "../util/assert.ts";
 import { Exchange } from "./exchange.ts";
 import { ExchangeOrders } from "./exchange_orders.ts";
 import { ExchangeTurns } from "./exchange_turns.ts";
-import { type KeyRepair, KeyRepairs } from "./key_repairs.ts";
+import { KeyRepairs } from "./key_repairs.ts";
 import { type LeafScan, LeafScans } from "./leaf_scans.ts";
 import { MerkleTree, NOTHING, type TreeHash } from "./merkle.ts";
 
@@ -154,7 +154,7 @@ export class AntiEntropy {
       case "keys": {
         const leaves = exchange.listing?.leaves ?? [];
         const { next } = reply;
-        exchange.onKeys("theirs", reply.keys, next === null);
+        exchange.onKeys("theirs", reply);
         if (next !== null) {
           const { grid, currentRange: range } = exchange;
           this.ask(conversation, exchange, {
@@ -250,10 +250,12 @@ export class AntiEntropy {
     }
     const fruitless = exchange.takeFruitless();
     if (fruitless.length > 0) node.trees.markDirty(exchange.currentRange, fruitless);
+    exchange.scatter(node.random);
     while (exchange.repairing < node.config.antiEntropyKeysMax) {
       if (exchange.repairing > 0 && !node.conversations.hasRoom) break;
       const next = exchange.toRepair.shift();
       if (next === undefined) break;
+      if (this.repairs.isLeftToOthers(exchange, next)) continue;
       exchange.repairing++;
       this.repairs.begin(exchange, next);
     }
@@ -263,9 +265,9 @@ export class AntiEntropy {
   }
 
   /** Counts a repair that has ended, and continues its exchange. */
-  onRepairOver(repair: KeyRepair, wentWell: boolean): void {
+  onRepairOver(exchangeId: number, wentWell: boolean): void {
     const { node } = this;
-    const conversation = node.conversations.find(repair.exchange, Exchange);
+    const conversation = node.conversations.find(exchangeId, Exchange);
     if (conversation === undefined) return;
     const exchange = conversation.coordinator;
     exchange.repairing--;
@@ -344,19 +346,19 @@ export class AntiEntropy {
   onScanned(id: number, records: readonly StoredRecord[], next: KeyPlace | null): void {
     const scan = this.scans.take(id);
     if (scan === undefined) return;
-    const keys = this.scans.keysIn(scan, records);
-    if (keys === null) {
+    const page = this.scans.pageOf(scan, records, next);
+    if (page === null) {
       this.abandon(scan);
       return;
     }
     if ("request" in scan.asker) {
-      this.node.out.respond(scan.asker.request, { status: "keys", keys, next });
+      this.node.out.respond(scan.asker.request, { status: "keys", ...page });
       return;
     }
     const conversation = this.node.conversations.find(scan.asker.exchange, Exchange);
     if (conversation === undefined) return;
     const exchange = conversation.coordinator;
-    exchange.onKeys("own", keys, next === null);
+    exchange.onKeys("own", page);
     if (next !== null) this.scanLeaves({ ...scan, after: next });
     else this.proceed(conversation, exchange);
   }

@@ -274,7 +274,7 @@ Deno.test("anti-entropy: no more records are repaired when the ring was cut anew
   const keys = ["a", "b", "c"].map((key) => [key, hash] as const);
   const { id } = asked(bench, "tree.keys");
   bench.step({ kind: "scanned", id: bench.one("scan").id, records: [], next: null });
-  bench.step({ kind: "reply", id, reply: { status: "keys", keys, next: null } });
+  bench.step({ kind: "reply", id, reply: { status: "keys", keys, next: null, large: [] } });
   const fetched = bench.calls("replica.get");
   assert.equal(fetched.length, 2);
   leave(bench, other(bench, false));

@@ -10,7 +10,9 @@
  * 4. Repair the keys whose digests differ, or that only one side has.
  */
 import type { Micros, NodeId } from "../types/ids.ts";
-import type { KeyDigest, KeyPlace } from "../types/records.ts";
+import type { PeerReply } from "../types/peer_messages.ts";
+import { type Random, shuffled } from "../types/random.ts";
+import type { KeyPlace, LargeRecord } from "../types/records.ts";
 import type { MerkleTree, TreeHash } from "./merkle.ts";
 import { TreeKeeper } from "./tree_keeper.ts";
 
@@ -31,11 +33,16 @@ type Step =
   | { readonly kind: "roots"; readonly ranges: readonly number[] }
   | { readonly kind: "done" };
 
+type Side = "own" | "theirs";
+
 /** The keys and digests in a set of nearby leaves, as this node and the peer list them. */
 interface Listing {
   readonly leaves: readonly number[];
   readonly theirs: Map<string, TreeHash>;
   readonly own: Map<string, TreeHash>;
+  readonly large: Record<Side, Map<string, LargeRecord>>;
+  /** False if the peer runs an earlier release, which does not tell the sizes of its records. */
+  isSized: boolean;
   /** How many of the sides (this node and the peer) have yet to list their last page of keys. */
   open: number;
 }
@@ -44,7 +51,14 @@ export interface DifferingKey {
   readonly key: string;
   /** True if the peer has listed the key. */
   readonly atPeer: boolean;
+  /** The size of the larger of the two records: 0 if both are small, and null if it is unknown. */
+  readonly bytes: number | null;
+  /** True if this node's record is large, and the peer has none or a large one that seems older. */
+  readonly isLargeAndAhead: boolean;
 }
+
+/** One page of the keys that one side has in some leaves. */
+export type KeyPage = Omit<PeerReply & { status: "keys" }, "status">;
 
 export class Exchange {
   readonly kind = "anti-entropy";
@@ -55,7 +69,7 @@ export class Exchange {
   /** Counts failed repairs, and comparisons that were skipped because one side lacked the tree. */
   keysFailed = 0;
   /** Keys that wait for their repair. */
-  readonly toRepair: DifferingKey[] = [];
+  toRepair: DifferingKey[] = [];
   /** The number of key repairs that have begun and not ended. */
   repairing = 0;
   listing: Listing | null = null;
@@ -80,6 +94,8 @@ export class Exchange {
   private differing: number[] = [];
   /** Differing leaves, in groups that lie close enough together for one scan. */
   private runs: number[][] = [];
+  /** True if keys that may have large records were queued since the last `scatter`. */
+  private hasListedLarge = false;
 
   /** True if the exchange has gone through all its ranges, even if some repairs have failed. */
   isCompleted = false;
@@ -144,6 +160,8 @@ export class Exchange {
           leaves,
           theirs: new Map(),
           own: new Map(),
+          large: { own: new Map(), theirs: new Map() },
+          isSized: true,
           open: 2,
         };
         return { kind: "keys", range: this.currentRange, leaves, after: null };
@@ -172,19 +190,42 @@ export class Exchange {
   }
 
   /** Adds a page of one side's keys. Once both lists are complete, queues the keys that differ. */
-  onKeys(side: "own" | "theirs", keys: readonly KeyDigest[], isLast: boolean): void {
-    if (this.listing === null) return;
-    for (const [key, hash] of keys) this.listing[side].set(key, hash);
-    if (isLast && --this.listing.open === 0) this.compare(this.listing);
+  onKeys(side: Side, { keys, next, large }: KeyPage): void {
+    const { listing } = this;
+    if (listing === null) return;
+    for (const [key, hash] of keys) listing[side].set(key, hash);
+    if (large === undefined) listing.isSized = false;
+    for (const record of large ?? []) listing.large[side].set(record[0], record);
+    if (next === null && --listing.open === 0) this.compare(listing);
   }
 
-  private compare({ leaves, own, theirs }: Listing): void {
+  private compare(listing: Listing): void {
+    const { leaves, own, theirs } = listing;
     const before = this.toRepair.length;
     for (const key of new Set([...own.keys(), ...theirs.keys()])) {
-      if (own.get(key) !== theirs.get(key)) this.toRepair.push({ key, atPeer: theirs.has(key) });
+      if (own.get(key) !== theirs.get(key)) {
+        const differing = describe(key, listing);
+        this.toRepair.push(differing);
+        this.hasListedLarge ||= differing.bytes !== 0;
+      }
     }
     if (this.toRepair.length === before) this.fruitless = leaves;
     this.listing = null;
+  }
+
+  /**
+   * Shuffles the work that is left, if it involves large records. Hints, or the exchanges of other
+   * nodes, may be bringing the same records to the same node. If all of them took the keys in the
+   * same order, each record would cross the link once for each of them. In a random order, a repair
+   * usually finds that its record has arrived already, or else that nobody is sending it.
+   */
+  scatter(random: Random): void {
+    if (!this.hasListedLarge) return;
+    this.hasListedLarge = false;
+    this.toRepair = shuffled(random, this.toRepair);
+    this.runs = shuffled(random, this.runs);
+    this.ranges = shuffled(random, this.ranges);
+    this.toCompare = shuffled(random, this.toCompare);
   }
 
   /**
@@ -197,4 +238,16 @@ export class Exchange {
     this.fruitless = [];
     return leaves;
   }
+}
+
+function describe(key: string, { theirs, large, isSized }: Listing): DifferingKey {
+  const atPeer = theirs.has(key);
+  const [, ownBytes = 0, ownStampUs = 0] = large.own.get(key) ?? [];
+  const [, theirBytes = 0, theirStampUs = Infinity] = large.theirs.get(key) ?? [];
+  return {
+    key,
+    atPeer,
+    bytes: atPeer && !isSized ? null : Math.max(ownBytes, theirBytes),
+    isLargeAndAhead: ownBytes > 0 && (!atPeer || ownStampUs > theirStampUs),
+  };
 }

@@ -1,8 +1,8 @@
 /** Tests the decisions of `Exchange` on two trees in memory, without sending messages. */
 import assert from "node:assert/strict";
 import { boundaryOf, positionOf } from "../ring/position.ts";
-import type { KeyDigest } from "../types/records.ts";
-import { Exchange } from "./exchange.ts";
+import type { KeyDigest, KeyPlace } from "../types/records.ts";
+import { Exchange, type KeyPage } from "./exchange.ts";
 import { hexOf, MerkleTree, recordDigest } from "./merkle.ts";
 import { KNOBS } from "../types/knobs.ts";
 
@@ -31,6 +31,10 @@ function keysIn(held: Held, leaves: readonly number[], tree: MerkleTree): KeyDig
     .map(([key, counter]) => [key, hexOf(digestOf(key, counter))]);
 }
 
+function page(keys: readonly KeyDigest[], next: KeyPlace | null = null): KeyPage {
+  return { keys, next, large: [] };
+}
+
 /** Compares one range, and returns what differs and how many nodes and leaves were asked for. */
 function compared(own: Held, theirs: Held) {
   const exchange = new Exchange(1, "peer", "grid", 0, 1);
@@ -51,11 +55,14 @@ function compared(own: Held, theirs: Held) {
     } else if (step.kind === "keys") {
       const { leaves } = step;
       asked.leaves += leaves.length;
-      exchange.onKeys("own", keysIn(own, leaves, ownTree), true);
+      exchange.onKeys("own", page(keysIn(own, leaves, ownTree)));
       const [first, ...others] = keysIn(theirs, leaves, theirTree);
-      exchange.onKeys("theirs", first === undefined ? [] : [first], false);
+      exchange.onKeys(
+        "theirs",
+        page(first === undefined ? [] : [first], { key: "", position: positionOf("") }),
+      );
       assert.notEqual(exchange.listing, null, "a page is missing");
-      exchange.onKeys("theirs", others, true);
+      exchange.onKeys("theirs", page(others));
       assert.equal(exchange.listing, null);
       asked.fruitless += exchange.takeFruitless().length;
     }
@@ -71,9 +78,9 @@ Deno.test("exchange: it goes down to the leaves that differ, and finds the keys 
     { ...common, changed: 2, theirs: 1 },
   );
   assert.deepEqual(toRepair.toSorted((a, b) => a.key < b.key ? -1 : 1), [
-    { key: "changed", atPeer: true },
-    { key: "own", atPeer: false },
-    { key: "theirs", atPeer: true },
+    { key: "changed", atPeer: true, bytes: 0, isLargeAndAhead: false },
+    { key: "own", atPeer: false, bytes: 0, isLargeAndAhead: false },
+    { key: "theirs", atPeer: true, bytes: 0, isLargeAndAhead: false },
   ]);
   assert.deepEqual([asked.leaves, differing], [3, 1]);
   assert.ok(asked.nodes <= 7, "the root, and at most three nodes on each of two levels");
@@ -98,8 +105,8 @@ Deno.test("exchange: leaves that differ without a key that does are dirty", () =
     step = exchange.next(KNOBS.treeNodesPerCall);
   }
   assert.ok(step.kind === "keys");
-  exchange.onKeys("own", [], true);
-  exchange.onKeys("theirs", [], true);
+  exchange.onKeys("own", page([]));
+  exchange.onKeys("theirs", page([]));
   assert.deepEqual(exchange.takeFruitless(), [theirs.leafOf(positionOf("a"))]);
   assert.deepEqual(exchange.takeFruitless(), []);
 });

@@ -13,7 +13,12 @@
  *
  * A receiver limits the deliveries that it accepts at once from all stand-ins together, so that a
  * node that has just come back is not flooded.
+ *
+ * A large record waits for its turn on the link (`context/record_window.ts`), and is then read
+ * again. Anti-entropy may have brought the record to the owner meanwhile, so the owner is first
+ * asked whether it holds the record already.
  */
+import type { Mover, Turn } from "../context/record_window.ts";
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import { hintOf } from "../records/hints.ts";
@@ -21,8 +26,10 @@ import { refusal } from "../types/errors.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
 import type { KeyPlace, StoredRecord } from "../types/records.ts";
+import { valueBytes } from "../versions/value_bytes.ts";
 import type { Siblings } from "../versions/versions.ts";
 import { HintRuns, type Run } from "./hint_runs.ts";
+import { hexOf, recordDigest } from "./merkle.ts";
 
 /** Hints for a node that is down are checked for expiry about this many times per `hintTtlMs`. */
 const EXPIRY_LOOKS = 4;
@@ -32,13 +39,24 @@ export class HintDelivery {
   readonly kind = "handoff";
   siblings: Siblings = [];
   to: NodeId;
+  /** True once the record itself was sent, and not only the question whether the owner holds it. */
+  isSent = false;
 
-  constructor(readonly id: number, readonly run: Run, readonly place: KeyPlace) {
+  /** `turn` is null unless an earlier read has found the record to be large. */
+  constructor(
+    readonly id: number,
+    readonly run: Run,
+    readonly place: KeyPlace,
+    readonly turn: Turn | null,
+  ) {
     this.to = run.target;
   }
 }
 
-export class Handoff {
+/** A hint whose large record waits for its turn on the link. */
+type WaitingHint = Pick<HintDelivery, "run" | "place">;
+
+export class Handoff implements Mover<WaitingHint> {
   /** Finds the hints on the disk, and sets the pace of their delivery. */
   readonly runs: HintRuns;
   /** For each target that is down, the earliest time of the next check for expired hints. */
@@ -82,17 +100,26 @@ export class Handoff {
   }
 
   /** Begins the delivery of one hint by reading its record from the disk. */
-  deliver(run: Run, place: KeyPlace): void {
+  deliver(run: Run, place: KeyPlace, turn: Turn | null = null): void {
     const { node } = this;
-    const delivery = new HintDelivery(node.out.nextId(), run, place);
+    const delivery = new HintDelivery(node.out.nextId(), run, place, turn);
     node.conversations.add(delivery, { kind: "self" });
-    node.calls.watch(delivery.id, node.out.now, node.config.timeoutMs);
+    node.calls.watch(delivery.id, node.out.now, (turn ?? node.config).timeoutMs);
     node.records.read(place.key, { kind: "conversation", conversation: delivery.id }, node.out);
+  }
+
+  onTurn({ run, place }: WaitingHint, turn: Turn): void {
+    this.deliver(run, place, turn);
+  }
+
+  onPeerDown({ run, place }: WaitingHint): void {
+    this.runs.stopAt(run, place);
+    this.runs.onDeliveryOver(run);
   }
 
   onRead(conversation: Conversation, delivery: HintDelivery, record: StoredRecord | null): void {
     const { node } = this;
-    const { run: { target }, place: { key } } = delivery;
+    const { target } = delivery.run;
     const siblings = record?.siblings ?? [];
     const hint = record === null ? undefined : hintOf(record, target);
     // The hint index may list a record with no hint for the target. That index entry is removed.
@@ -106,9 +133,29 @@ export class Handoff {
     } else {
       delivery.siblings = siblings;
       delivery.to = to;
-      const put = { method: "replica.put", key, siblings, purpose: "handoff" } as const;
-      node.calls.sendRecord(conversation, to, put);
+      this.offer(conversation, delivery);
     }
+  }
+
+  /** Sends a small record at once. A large one waits for its turn, and the owner is asked first. */
+  private offer(conversation: Conversation, delivery: HintDelivery): void {
+    const { calls, conversations, window } = this.node;
+    const { id, run, place, siblings, to, turn } = delivery;
+    const bytes = valueBytes(siblings);
+    if (turn !== null) {
+      const keys = [[place.key, hexOf(recordDigest(place.key, siblings))]] as const;
+      calls.send(conversation, to, { method: "orphan.check", keys }, turn.timeoutMs);
+    } else if (window.isLarge(bytes)) {
+      conversations.end(id);
+      window.enter(to, bytes, this, { run, place });
+    } else this.send(conversation, delivery);
+  }
+
+  private send(conversation: Conversation, delivery: HintDelivery): void {
+    const { place: { key }, siblings, to, turn } = delivery;
+    delivery.isSent = true;
+    const put = { method: "replica.put", key, siblings, purpose: "handoff" } as const;
+    this.node.calls.sendRecord(conversation, to, put, turn?.timeoutMs);
   }
 
   /**
@@ -132,17 +179,22 @@ export class Handoff {
     this.finish(delivery);
   }
 
-  onReply(delivery: HintDelivery, reply: PeerReply): void {
-    if (this.node.out.guard("hint-unacknowledged", reply.status !== "stored")) {
+  onReply(conversation: Conversation, delivery: HintDelivery, reply: PeerReply): void {
+    if (!delivery.isSent) {
+      if (reply.status === "missing" && reply.keys.length === 0) this.onDelivered(delivery);
+      else this.send(conversation, delivery);
+    } else if (this.node.out.guard("hint-unacknowledged", reply.status !== "stored")) {
       this.onFailed(delivery);
-      return;
-    }
+    } else this.onDelivered(delivery);
+  }
+
+  private onDelivered(delivery: HintDelivery): void {
     const { node } = this;
     const { run, to, place: { key } } = delivery;
     node.counters.hintsDelivered++;
     node.out.emit({ type: "hint-delivered", key, for: run.target, to });
     this.keepPromise(delivery, delivery.siblings);
-    this.finish(delivery);
+    this.finish(delivery, delivery.isSent ? valueBytes(delivery.siblings) : 0);
   }
 
   /**
@@ -159,8 +211,9 @@ export class Handoff {
     node.records.change(place.key, { kind: "hint-done", target, siblings }, node.out);
   }
 
-  private finish({ id, run }: HintDelivery): void {
+  private finish({ id, run, turn }: HintDelivery, movedBytes: number | null = null): void {
     this.node.conversations.end(id);
+    if (turn !== null) this.node.window.end(turn, movedBytes);
     this.runs.onDeliveryOver(run);
   }
 

@@ -1,50 +1,84 @@
 /** Repairs the keys that an anti-entropy exchange has found to differ between two nodes. */
+import type { Mover, Turn } from "../context/record_window.ts";
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { StoredRecord } from "../types/records.ts";
+import { valueBytes } from "../versions/value_bytes.ts";
 import { sameSiblings } from "../versions/versions.ts";
 import type { DifferingKey, Exchange } from "./exchange.ts";
 
 /**
- * The repair of one key that differs. If the peer has listed the key (`atPeer`), this node fetches
- * and merges the peer's record, and sends the result back if the peer's copy differs from it.
- * Otherwise this node only sends its own record.
+ * The repair of one key that differs. This node fetches and merges the peer's record, and sends the
+ * result back if the peer's copy differs from it. A small record that the peer has not listed is
+ * sent without a fetch. A large one is not: it may have waited long for its turn, and another node
+ * may have sent it meanwhile. The fetch costs little then, because a host does not let a peer send
+ * large values that it has on its own disk (`nodes/rpc/known_values.ts`).
  */
 export class KeyRepair {
   readonly kind = "key-repair";
+  /** The size of the larger of the records that the repair has fetched and sent. */
+  movedBytes = 0;
 
   constructor(
     readonly id: number,
     readonly exchange: number,
     readonly peer: NodeId,
     readonly key: string,
-    readonly atPeer: boolean,
+    readonly turn: Turn,
   ) {}
+}
+
+/** A key that an exchange is about to repair. */
+interface DueKey extends DifferingKey {
+  readonly exchange: Exchange;
 }
 
 /** The part of anti-entropy that runs the exchanges to which the repairs belong. */
 interface Exchanges {
   readonly orders: { has(exchange: number): boolean };
-  onRepairOver(repair: KeyRepair, wentWell: boolean): void;
+  onRepairOver(exchange: number, wentWell: boolean): void;
 }
 
-export class KeyRepairs {
+export class KeyRepairs implements Mover<DueKey> {
   constructor(private readonly node: NodeContext, private readonly exchanges: Exchanges) {}
 
-  begin(exchange: Exchange, next: DifferingKey): void {
+  /**
+   * True if a periodic exchange should skip a large record, because other work brings it. Otherwise
+   * several nodes would send the same record over the same link at the same time.
+   *
+   * - A peer that is behind fetches the record in its own exchanges, which it runs one at a time.
+   *   If wrong clocks make the wrong node seem behind, that node still repairs both copies.
+   * - A node that is copying the record's range from its owners gets the record with that copy.
+   */
+  isLeftToOthers(exchange: Exchange, { bytes, isLargeAndAhead }: DifferingKey): boolean {
+    if (bytes === 0 || this.exchanges.orders.has(exchange.id)) return false;
+    const { liveness, recovery, ring } = this.node;
+    const copy = recovery.holdings.copies.get(ring.range(exchange.currentRange).start);
+    return isLargeAndAhead || (copy?.sources.some((id) => liveness.isUp(id)) ?? false);
+  }
+
+  begin(exchange: Exchange, differing: DifferingKey): void {
+    this.node.window.enter(exchange.peer, differing.bytes, this, { ...differing, exchange });
+  }
+
+  onTurn({ exchange, key, atPeer, bytes }: DueKey, turn: Turn): void {
     const { node } = this;
     const id = node.out.nextId();
-    const repair = new KeyRepair(id, exchange.id, exchange.peer, next.key, next.atPeer);
+    const repair = new KeyRepair(id, exchange.id, exchange.peer, key, turn);
     const own = node.conversations.add(repair, { kind: "self" });
-    node.calls.watch(id, node.out.now, node.config.timeoutMs);
-    if (next.atPeer) {
-      const get = { method: "replica.get", key: next.key, purpose: "repair" } as const;
-      node.calls.send(own, exchange.peer, get, node.config.timeoutMs);
+    node.calls.watch(id, node.out.now, turn.timeoutMs);
+    if (atPeer || bytes !== 0) {
+      const get = { method: "replica.get", key, purpose: "repair" } as const;
+      node.calls.send(own, exchange.peer, get, turn.timeoutMs);
     } else {
-      node.records.read(next.key, { kind: "conversation", conversation: id }, node.out);
+      node.records.read(key, { kind: "conversation", conversation: id }, node.out);
     }
+  }
+
+  onPeerDown({ exchange }: DueKey): void {
+    this.exchanges.onRepairOver(exchange.id, false);
   }
 
   /** Handles the peer's reply to a repair's get or put, and merges a fetched record locally. */
@@ -62,6 +96,7 @@ export class KeyRepairs {
       this.finish(repair, false);
     } else {
       const { siblings } = reply;
+      repair.movedBytes = valueBytes(siblings);
       const taken = node.records.change(repair.key, {
         kind: "merge",
         siblings,
@@ -100,13 +135,15 @@ export class KeyRepairs {
     siblings: StoredRecord["siblings"],
   ): void {
     const put = { method: "replica.put", key: repair.key, siblings, purpose: "repair" } as const;
-    this.node.calls.sendRecord(conversation, repair.peer, put);
+    repair.movedBytes = Math.max(repair.movedBytes, valueBytes(siblings));
+    this.node.calls.sendRecord(conversation, repair.peer, put, repair.turn.timeoutMs);
   }
 
   finish(repair: KeyRepair, wentWell: boolean): void {
     const { node } = this;
     node.conversations.end(repair.id);
+    node.window.end(repair.turn, wentWell ? repair.movedBytes : null);
     if (wentWell) node.counters.keysRepaired++;
-    this.exchanges.onRepairOver(repair, wentWell);
+    this.exchanges.onRepairOver(repair.exchange, wentWell);
   }
 }

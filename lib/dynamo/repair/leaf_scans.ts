@@ -5,6 +5,7 @@
 import type { NodeContext } from "../node_context.ts";
 import { positionOf } from "../ring/position.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
+import type { KeyPage } from "./exchange.ts";
 import { hexOf, recordDigest } from "./merkle.ts";
 
 export interface LeafScan {
@@ -41,21 +42,26 @@ export class LeafScans {
   }
 
   /**
-   * Returns the keys and digests of the records that lie in the scan's leaves. Returns null if this
-   * node no longer owns the range, or if the range boundaries have changed. An empty list would
-   * then wrongly claim that the leaves have no keys.
+   * Lists the records that lie in the scan's leaves. Returns null if this node no longer owns the
+   * range, or if the range boundaries have changed. An empty list would then wrongly claim that the
+   * leaves have no keys.
    */
-  keysIn({ grid, range, leaves }: LeafScan, records: readonly StoredRecord[]): KeyDigest[] | null {
-    const { trees, ring } = this.node;
+  pageOf(
+    { grid, range, leaves }: LeafScan,
+    records: readonly StoredRecord[],
+    next: KeyPlace | null,
+  ): KeyPage | null {
+    const { trees, ring, window } = this.node;
     const tree = trees.tree(grid, range);
     if (tree === undefined) return null;
     const wanted = new Set(leaves);
-    const keys: KeyDigest[] = [];
-    for (const { key, siblings } of records) {
+    const listed = records.filter(({ key }) => {
       const position = positionOf(key);
-      if (ring.rangeAt(position) !== range || !wanted.has(tree.leafOf(position))) continue;
-      keys.push([key, hexOf(recordDigest(key, siblings))]);
-    }
-    return keys;
+      return ring.rangeAt(position) === range && wanted.has(tree.leafOf(position));
+    });
+    const keys = listed.map((
+      { key, siblings },
+    ): KeyDigest => [key, hexOf(recordDigest(key, siblings))]);
+    return { keys, next, large: window.largeOf(listed) };
   }
 }

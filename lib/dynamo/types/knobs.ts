@@ -19,6 +19,11 @@ export const KNOBS = {
    */
   backgroundBytesMax: 32 * 1_048_576,
   /**
+   * A record with at least this many bytes of values is *large*: background work moves it only when
+   * the link to the peer has room (`context/record_window.ts`).
+   */
+  largeRecordBytes: 4_096,
+  /**
    * The deadlines of finished requests and other work are swept out when the number of all
    * deadlines has doubled since the last sweep, and exceeds this minimum.
    */

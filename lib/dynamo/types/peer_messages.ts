@@ -17,7 +17,7 @@ import type { DoubtRecord, MissingDisk } from "./doubt.ts";
 import type { NodeId } from "./ids.ts";
 import type { Life, LifeStatus } from "./life.ts";
 import type { SliceReply, SliceRequest } from "./listing.ts";
-import type { Caveat, KeyDigest, KeyPlace } from "./records.ts";
+import type { Caveat, KeyDigest, KeyPlace, LargeRecord } from "./records.ts";
 
 /** A peer's request. `peer_methods.ts` says which part of the callee answers each `method`. */
 export type PeerRequest = Timed & Question;
@@ -395,6 +395,11 @@ export type PeerReply =
     readonly status: "keys";
     readonly keys: readonly KeyDigest[];
     readonly next: KeyPlace | null;
+    /**
+     * The page's large records, by whose sizes the caller paces its fetches
+     * (`context/record_window.ts`). Absent only if the callee runs an earlier release.
+     */
+    readonly large?: readonly LargeRecord[];
     /**
      * For `range.keys`: true if the range was never complete on the callee's disk. A copy from such
      * a disk does not make the range complete on the caller's disk.

@@ -58,3 +58,6 @@ export interface KeyPlace {
  * has the digest of no versions for a record that is damaged, or is sent but not yet stored.
  */
 export type KeyDigest = readonly [key: string, hash: TreeHash];
+
+/** The key of a large record, the total bytes of its values, and its latest version's timestamp. */
+export type LargeRecord = readonly [key: string, bytes: number, stampUs: number];

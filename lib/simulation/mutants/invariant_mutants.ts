@@ -10,13 +10,11 @@ import { LocalRecords } from "../../dynamo/records/local_records.ts";
 import type { Change } from "../../dynamo/records/record_changes.ts";
 import { AntiEntropy } from "../../dynamo/repair/anti_entropy.ts";
 import { Handoff, type HintDelivery } from "../../dynamo/repair/handoff.ts";
-import type { KeyRepair } from "../../dynamo/repair/key_repairs.ts";
 import { MerkleTree } from "../../dynamo/repair/merkle.ts";
 import { KnownForwards } from "../../dynamo/requests/forward_core.ts";
 import { writeFailure } from "../../dynamo/requests/quorum_failures.ts";
 import { Writes } from "../../dynamo/requests/writes.ts";
 import type { ClientReply } from "../../dynamo/types/client_messages.ts";
-import type { PeerReply } from "../../dynamo/types/peer_messages.ts";
 import { alterReplica } from "./patches.ts";
 
 /** Mutant: a client is answered after W acknowledgements, and again when the write ends. */
@@ -172,8 +170,8 @@ export const hintSumForgotten = () =>
 /** Mutant: the delivery of a hint is ended twice, first by its answer and then as a failure. */
 export const deliveryEndedTwice = () =>
   alterReplica(({ parts: { handoff } }) => {
-    handoff.onReply = function (this: Handoff, delivery: HintDelivery, reply: PeerReply) {
-      Handoff.prototype.onReply.call(this, delivery, reply);
+    handoff.onReply = function (this: Handoff, conversation, delivery: HintDelivery, reply) {
+      Handoff.prototype.onReply.call(this, conversation, delivery, reply);
       this.onFailed(delivery);
     };
   });
@@ -181,9 +179,9 @@ export const deliveryEndedTwice = () =>
 /** Mutant: anti-entropy ends every repair of a key twice. */
 export const repairEndedTwice = () =>
   alterReplica(({ parts: { antiEntropy } }) => {
-    antiEntropy.onRepairOver = function (this: AntiEntropy, repair: KeyRepair, wentWell: boolean) {
-      AntiEntropy.prototype.onRepairOver.call(this, repair, wentWell);
-      AntiEntropy.prototype.onRepairOver.call(this, repair, wentWell);
+    antiEntropy.onRepairOver = function (this: AntiEntropy, exchange: number, wentWell: boolean) {
+      AntiEntropy.prototype.onRepairOver.call(this, exchange, wentWell);
+      AntiEntropy.prototype.onRepairOver.call(this, exchange, wentWell);
     };
   });
 
