@@ -133,7 +133,7 @@ export class MembershipActs {
   transfers(): TransfersState {
     const { node } = this;
     const { ring, membership } = node;
-    const own = new Map(this.rangeReceiver.current.map((transfer) => [transfer.range, transfer]));
+    const own = new Map(this.rangeReceiver.current.map((transfer) => [transfer.start, transfer]));
     return {
       members: membership.entries().map(({ member, memberStatus }) => ({
         ...member,
@@ -141,7 +141,7 @@ export class MembershipActs {
       })),
       left: ring.steps.length,
       moves: ring.steps.map(({ range, sender, receiver }) => {
-        const transfer = own.get(range);
+        const transfer = own.get(ring.range(range).start);
         const place = { range, start: ring.range(range).start, epoch: ring.epochOf(range) };
         const move = { ...place, from: sender, to: receiver };
         return transfer === undefined

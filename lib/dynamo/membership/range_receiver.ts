@@ -115,7 +115,6 @@ export class RangeReceiver implements Mover<WantedKey> {
       start,
       end,
       node.ring.epochOf(range),
-      range,
       sender,
       sources,
       node.out.now,
@@ -219,7 +218,7 @@ export class RangeReceiver implements Mover<WantedKey> {
     transfer.enter("advancing");
     const receiver = this.node.self;
     const step = { method: "range.advance", start, end, epoch, sender, receiver } as const;
-    const registerWriter = this.registerWriter.registerWriterOf(transfer.range);
+    const registerWriter = this.registerWriter.registerWriterOf(this.node.ring.rangeAt(start));
     if (registerWriter === receiver) {
       this.registerWriter.advance(null, receiver, step);
       this.end(transfer);
@@ -235,7 +234,8 @@ export class RangeReceiver implements Mover<WantedKey> {
       transfer.sources = [transfer.sender as NodeId];
       this.askPage(conversation, transfer);
     } else if (reply.status === "membership" && transfer.phase === "advancing") {
-      const { range, keys, sender, startedAt } = transfer;
+      const { start, keys, sender, startedAt } = transfer;
+      const range = this.node.ring.rangeAt(start);
       const tookUs = this.node.out.now - startedAt;
       this.node.counters.rangesTaken++;
       this.node.out.emit({ type: "range-taken", range, from: sender, keys, tookUs });

@@ -95,11 +95,10 @@ export class RangeTransfer {
 
   constructor(
     readonly id: number,
+    /** Names the range. Its number would not, as ranges are renumbered when one is cut or joined. */
     readonly start: Position,
     readonly end: Position,
     readonly epoch: number,
-    /** The range's index in the ring when the transfer began. The index may have changed since. */
-    readonly range: number,
     /** The owner that gives the range up; null if none does, as when an owner copies it again. */
     readonly sender: NodeId | null,
     sources: readonly NodeId[],

@@ -5,7 +5,7 @@ import { RangeTransfer } from "./range_transfer.ts";
 const START = "0".repeat(32);
 const END = `8${"0".repeat(31)}`;
 const transfer = (sender: string | null, sources: readonly string[]) =>
-  new RangeTransfer(1, START, END, 3, 0, sender, sources, 0);
+  new RangeTransfer(1, START, END, 3, sender, sources, 0);
 const page = (...entries: readonly (readonly [string, string])[]): KeyDigest[] =>
   entries.map(([key, digest]) => [key, digest]);
 

@@ -1,5 +1,6 @@
 /** Tests, step by step, how a receiver takes over ranges. */
 import assert from "node:assert/strict";
+import { learn, started, tick } from "../../../tests/core/range_harness.ts";
 import {
   afterLeave,
   changeBy,
@@ -177,4 +178,26 @@ Deno.test("taking over: a leaving node does not stop its own transfer while a sl
     { request },
   ) => [request.sender, request.receiver]);
   assert.deepEqual(steps, [[sender, self]]);
+});
+
+Deno.test("taking over: the right register writer is asked, though a join has renumbered the ranges", () => {
+  const config = { ...CONFIG, partitioning: "random-tokens", tokensPerNode: 4 } as const;
+  const leaving = afterLeave(new ReplicaHarness("n1", config).replica, "n1", LEAVING, false);
+  const node = started(leaving.ring.steps.at(-1)?.receiver as string, config);
+  learn(node, leaving.state());
+  tick(node);
+  const listed = { status: "keys", keys: [], next: null } as const;
+  for (const method of ["range.keys", "range.fence", "range.keys"] as const) {
+    const reply = method === "range.keys" ? listed : { status: "stored" } as const;
+    for (const { id } of node.calls(method)) node.step({ kind: "reply", id, reply });
+  }
+  const member = { id: "n6", url: "http://n6", weight: 1 };
+  learn(node, changeBy({ kind: "join", member }, leaving));
+  const { ring } = node.replica;
+  const asked = node.calls("range.advance");
+  assert.ok(asked.length > 0);
+  assert.deepEqual(
+    asked.map(({ to }) => to),
+    asked.map(({ request }) => ring.primaries(ring.rangeAt(request.start))[0]),
+  );
 });
