@@ -66,7 +66,7 @@ export class LivenessRounds {
     this.divergent = divergentKeys(world, keys);
     const isEqual = this.divergent.length === 0 && hintsHeld(world).length === 0 &&
       this.workLeft(world, scenario).length === 0;
-    const isReaped = !mustReap(world, scenario) ||
+    const isReaped = !mustReap(scenario) ||
       (tombstonesLeft(world, keys).length === 0 && longPasts(world, keys).length === 0);
     // Each round overwrites the result, because owners that were equal before reaping must still be
     // equal after it.

@@ -9,7 +9,6 @@ import notAdmitted from "../../tests/scenarios/removed_node_not_admitted_again.j
 };
 import type { Fault } from "../faults/faults.ts";
 import { Run } from "./run.ts";
-import { hasLostMember } from "./unfinished.ts";
 import { parseScenario, type Scenario } from "./scenario/scenario.ts";
 
 const BASE = { name: "removal", seed: 5, network: { latency: "1" }, durationMs: 15_000 };
@@ -126,7 +125,9 @@ Deno.test("what a removed node stores counts for nothing, on its new disk too", 
 Deno.test("a node whose machine is destroyed while its join waits joins on another one", () => {
   const started = Run.start(parseScenario(destroyed));
   while (!started.advance(10_000));
-  assert.equal(hasLostMember(started.simulation), false, "a member that never runs");
+  const { machines } = started.simulation;
+  const isMember = (id) => machines.some(({ replica }) => replica?.membership.isActive(id));
+  assert.ok(!machines.some(({ id, isGone }) => isGone && isMember(id)), "a member that never runs");
   assert.deepEqual(started.result().violations, []);
   assert.equal(started.result().faults.join, 1);
 });

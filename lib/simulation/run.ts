@@ -35,7 +35,7 @@ import { type SometimesCounts, sometimesOf } from "./report/sometimes.ts";
 import { RunDriver } from "./run_driver.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
-import { hasLostMember, hasTimeFor, mustReap } from "./unfinished.ts";
+import { hasTimeFor, mustReap } from "./unfinished.ts";
 import { compactor } from "./workload/compact_operation.ts";
 import { type OperationCounts, operationCountsOf } from "./workload/operation_counts.ts";
 import { worldOf } from "./world/cluster.ts";
@@ -278,10 +278,7 @@ export class Run {
     const { history, record } = driver;
     const causality = new Causality(history);
     const up = runningOf(simulation.machines);
-    // Concurrent membership changes can leave a dead member that is neither restarted nor removed.
-    // Such a cluster cannot finish its transfers.
-    const canSettle = isOver && !hasLostMember(simulation);
-    const isReaped = isOver && mustReap(simulation, scenario);
+    const isReaped = isOver && mustReap(scenario);
     const { antiEntropyIntervalMs: treesMs } = scenario.config;
     const hasTrees = isOver && treesMs > 0;
     const members = activeReplicasOf(up);
@@ -316,13 +313,13 @@ export class Run {
       tombstonesLeft: isReaped ? tombstonesLeft(simulation, driver.keys) : null,
       longPasts: isReaped ? longPasts(simulation, driver.keys) : null,
       hintsLeft: isOver ? hintsHeld(simulation) : [],
-      unsettled: canSettle ? driver.rounds.workLeft(simulation, this.scenario) : [],
-      rangesCut: canSettle ? rangesCut(simulation) : 0,
+      unsettled: isOver ? driver.rounds.workLeft(simulation, this.scenario) : [],
+      rangesCut: isOver ? rangesCut(simulation) : 0,
       get wrongTrees() {
         return hasTrees ? wrongTrees(simulation, (id) => hasTimeFor(treesMs, scenario, id)) : [];
       },
       get formerMembers() {
-        return canSettle && !wasClockSetBack(scenario) ? members.flatMap(formerMembersIn) : [];
+        return isOver && !wasClockSetBack(scenario) ? members.flatMap(formerMembersIn) : [];
       },
       actorsRenewed: simulation.machines.reduce((sum, { disk }) => sum + disk.actorsRenewed, 0),
       nodes: simulation.machines.map((machine) => machine.id),

@@ -18,13 +18,6 @@ const COMPARED_NODES_MAX = 64;
 /** An upper bound on the duration of a round of reaping, in request timeouts. */
 const ROUND_TIMEOUTS = 12;
 
-/** True if a destroyed machine's node is still a member. That node's ranges then cannot move. */
-export function hasLostMember({ machines }: World): boolean {
-  return machines.some(({ id, isGone }) =>
-    isGone && machines.some(({ replica }) => replica?.membership.isActive(id) === true)
-  );
-}
-
 /**
  * Describes the unfinished recoveries, membership changes and transfers. Returns nothing if all are
  * finished.
@@ -68,12 +61,11 @@ export function healsItself({ config }: Scenario): boolean {
 
 /**
  * True if all tombstones must be reaped before the run ends. Only after reaping can a resurrected
- * key be detected. A run does not wait for a grace time that takes most of its time limit, nor for
- * a member that is dead and was not removed.
+ * key be detected. A run does not wait for a grace time that takes most of its time limit.
  */
-export function mustReap(world: World, scenario: Scenario): boolean {
+export function mustReap(scenario: Scenario): boolean {
   const { reapIntervalMs, tombstoneGraceMs } = scenario.config;
-  return reapIntervalMs > 0 && healsItself(scenario) && !hasLostMember(world) &&
+  return reapIntervalMs > 0 && healsItself(scenario) &&
     hasTimeFor(tombstoneGraceMs, scenario);
 }
 

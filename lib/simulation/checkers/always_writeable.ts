@@ -19,6 +19,7 @@
  *
  * A refusal at the limit on siblings or requests passes. So does a refusal by a node whose record
  * of the key is damaged: until that record is repaired, the client has to ask another node.
+ * `refusals.ts` decides whether such a refusal can be true.
  */
 import { parseDistribution, parseLegs, type Shape } from "../../random/latency.ts";
 import { FAULTS, type FaultWith } from "../../faults/fault_table.ts";
@@ -30,11 +31,11 @@ import type { Scenario } from "../scenario/scenario.ts";
 import type { Operation } from "../workload/history.ts";
 import { OPERATION_US_MAX } from "../world/disk_operations.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
+import { rightRefusals } from "./refusals.ts";
 import { ZoneLatency } from "../../random/zone_latency.ts";
 
 /** The number of gossip rounds within which all peers hear from a node that has come back. */
 export const RECOVERY_ROUNDS = 10;
-const ALLOWED_REASONS = ["too-many-siblings", "overloaded", "invalid", "record-damaged", "gave up"];
 /** A limit on hints that no scenario reaches. With a lower limit, a put may be refused for it. */
 const HINTS_ENOUGH = 10_000;
 
@@ -43,17 +44,20 @@ export const alwaysWriteable: Checker = {
   about: "with W reachable nodes that have room, a put succeeds, also in a partition, unless its " +
     "coordinator is frozen, slow or cut off: also an owner that it was forwarded to",
   asserted: always,
-  check({ scenario, history, record }) {
+  check(evidence) {
+    const { scenario, history, record } = evidence;
     const isExcused = scenario.faults.some(({ kind }) =>
       FAULTS[kind].checks.writeable === "excused"
     );
     if (isExcused || !isFast(scenario)) return { examined: 0, findings: [] };
     const findings: Finding[] = [];
+    const isRightlyRefused = rightRefusals(evidence);
     let examined = 0;
     for (const operation of history.operations) {
       if (operation.kind !== "put" || !shouldSucceed(operation, scenario, record)) continue;
       examined++;
-      if (operation.outcome === "ok" || ALLOWED_REASONS.includes(operation.reason ?? "")) continue;
+      if (operation.outcome === "ok" || operation.reason === "gave up") continue;
+      if (isRightlyRefused(operation)) continue;
       if (hasLostItsCoordinator(operation, scenario, record)) continue;
       findings.push({
         message: `${labelOf(operation)} at ${operation.node} ended ${operation.outcome} ` +

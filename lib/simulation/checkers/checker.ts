@@ -6,6 +6,12 @@
  * A checker reports each broken rule as a *finding*, even if the faults were more than the cluster
  * promises to survive. `budget/budget.ts` then decides which findings are violations.
  *
+ * **An excuse may rest on an act of the code only if a checker judges that act.** That holds for
+ * the lines of the budget, and for every case that a checker skips. An excuse that rests on the
+ * scenario, such as a fault or a setting, needs no judge. But `snapshots-hold` lets a value return
+ * if its key was reaped, so `reaped-when-due` must judge each reaping. Otherwise a node that reaps
+ * too early would excuse itself. `mutants/excuse_gallery.ts` has a mutant for each such act.
+ *
  * A write's outcome is `ok` (acknowledged), `failed` (certainly not stored) or `indeterminate`
  * (perhaps stored). A *blind* delete is one without a context. Times are in virtual µs, unless a
  * name ends in `Ms`. For era, epoch, fence and the like, see docs/design.md#the-cores-words.

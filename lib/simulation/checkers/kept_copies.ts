@@ -12,7 +12,8 @@
  * A drop passes if the put may have been deleted, or if a fault took the copy that an owner lacks.
  * That owner may have lost its copy just after confirming it.
  *
- * A hint is a promise of a further copy, so it may end only when its target has the record.
+ * A hint is a promise of a further copy, so it may end only when its target has the record, or when
+ * the hint has expired. And a node sets its disk aside only if that disk is outdated.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import { clocksMs } from "../../faults/fault_traits.ts";
@@ -21,6 +22,9 @@ import { plural } from "../../text/format.ts";
 import type { Operation } from "../workload/history.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
 import { hasCommitted, mayBeDeleted, steadyOwners, wasRemoved } from "./copies.ts";
+
+/** A disk is outdated if it is this many eras behind. A member that was down may be one behind. */
+const ERAS_OUTDATED = 2;
 
 export const keptCopies: Checker = {
   name: "kept-copies",
@@ -35,11 +39,7 @@ export const keptCopies: Checker = {
     const findings = [
       ...earlyDrops(evidence),
       ...undeliveredHints(evidence),
-      // Other checkers count a disk that is set aside as destroyed by a fault. So a node that sets
-      // a good disk aside would excuse its own loss, unless that is reported here.
-      ...record.needlessSetAsides.map(({ node, at }) => ({
-        message: `${node} set its disk aside at ${at} µs, although it cannot be outdated`,
-      })),
+      ...needlessSetAsides(evidence),
       ...handedOver.flatMap((put) => leftBehind(put, evidence)),
     ];
     return { examined: record.copiesRemoved + handedOver.length, findings };
@@ -61,16 +61,36 @@ function earlyDrops(evidence: Evidence): Finding[] {
 }
 
 function undeliveredHints(evidence: Evidence): Finding[] {
-  const { history, record, scenario: { config, faults } } = evidence;
-  // A hint may go to another owner once it has expired, or if its target does not own the key. Such
-  // hints are skipped.
-  const expiresAt = usOf(config.hintTtlMs - clocksMs(faults));
-  return record.endings.hints.flatMap(({ node, target, write, at }) => {
+  const { history, record, scenario: { faults } } = evidence;
+  const clocksUs = usOf(clocksMs(faults));
+  return record.endings.hints.flatMap(({ node, hint, write, at }) => {
     const put = history.get(write);
-    if (at >= expiresAt || hasCommitted(put, target, at, evidence)) return [];
+    const { node: target } = hint;
+    // A hint may go to another owner once it has expired, or if its target does not own the key.
+    const mayHaveExpired = at + clocksUs >= record.expiries.expiryOf(node, hint);
+    if (mayHaveExpired || hasCommitted(put, target, at, evidence)) return [];
     if (!steadyOwners(put.key, 0, Infinity, evidence).includes(target)) return [];
     const message = `${node} ended its hint at ${at} µs, although ${target} lacked ${labelOf(put)}`;
     return [{ message, key: put.key, operations: [write], about: [], at }];
+  });
+}
+
+/**
+ * Finds the disks that nodes set aside without a cause. Other checkers count such a disk as
+ * destroyed by a fault, so a node that sets a good disk aside would excuse its own loss.
+ */
+function needlessSetAsides({ news, record: { setAsides, swaps } }: Evidence): Finding[] {
+  const joins = news.entriesOf("join");
+  return setAsides.flatMap(({ node, at, erasBehind }) => {
+    // A disk can be outdated only after a rollback: the node's own, or another node's while this
+    // node has a new disk.
+    const mayBeOld = news.rollbacks.some((each) => each.at <= at) &&
+      [...swaps, ...joins].some((each) => each.node === node && each.at < at);
+    // A directory with which its node was removed is set aside at any age.
+    if (mayBeOld && (erasBehind >= ERAS_OUTDATED || news.nextTimeOf("removal", node, 0) <= at)) {
+      return [];
+    }
+    return [{ message: `${node} set its disk aside at ${at} µs, although it cannot be outdated` }];
   });
 }
 

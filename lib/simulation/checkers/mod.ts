@@ -27,6 +27,7 @@ import { oneOwnerList } from "./one_owner_list.ts";
 import { overloadEnds } from "./overload_ends.ts";
 import { ownership } from "./ownership.ts";
 import { quorumReads } from "./quorum_reads.ts";
+import { reapedWhenDue } from "./reaped_when_due.ts";
 import { removedStayOut } from "./removed_stay_out.ts";
 import { snapshotsHold } from "./snapshots_hold.ts";
 import { tombstonesGo } from "./tombstones_go.ts";
@@ -43,6 +44,7 @@ export const CHECKERS: readonly Checker[] = [
   ownership,
   deletedStaysDeleted,
   tombstonesGo,
+  reapedWhenDue,
   bounds,
   uniqueDots,
   honestReplies,

@@ -19,6 +19,7 @@ import { withScript } from "../scenario/script.ts";
 import type { Operation } from "../workload/history.ts";
 import { type Capacity, stepUsOf } from "../world/capacity.ts";
 import { always, type Checker } from "./checker.ts";
+import { rightRefusals } from "./refusals.ts";
 
 /**
  * The time that a cluster gets to recover, in request timeouts. Once the busiest node's load has
@@ -39,13 +40,18 @@ export const overloadEnds: Checker = {
   about: `after ${RECOVERY_TIMEOUTS} timeouts at ${percent(LOAD_MAX)} of the capacity or less, ` +
     "requests are fast again",
   asserted: always,
-  check({ scenario, history: { operations }, rerun }) {
+  check(evidence) {
+    const { scenario, history: { operations }, rerun } = evidence;
     const { capacity, ...unlimited } = scenario;
     if (capacity === undefined || rerun === undefined) return { examined: 0, findings: [] };
     const { timeoutMs, patienceMs } = scenario.config;
     if (capacity.queueMax * stepUsOf(capacity) > patienceMs * US_PER_MS) {
       return notExamined("a full queue takes longer than patienceMs");
     }
+    const isRightlyRefused = rightRefusals(evidence);
+    const slowShare = (requests: readonly Operation[], ms: number): number =>
+      requests.filter((each) => isSlow(each, ms, isRightlyRefused)).length /
+      Math.max(1, requests.length);
     if (slowShare(operations, patienceMs) === 0) return notExamined("no request was slow");
     const load = new Load(scenario, capacity);
     const others = load.spansOf(rerun(withScript(unlimited, operations), load).operations);
@@ -175,14 +181,13 @@ class Load {
 }
 
 /**
- * Returns the share of the requests that failed or took longer than `ms`. A refusal for too many
- * siblings is not counted, because it says nothing about load.
+ * True if the request failed or took longer than `ms`. A right refusal for too many siblings is not
+ * counted, because it says nothing about load.
  */
-function slowShare(requests: readonly Operation[], ms: number): number {
-  const slow = requests.filter(({ outcome, reason, startedAt, endedAt }) =>
-    (outcome !== "ok" && reason !== "too-many-siblings") || endedAt - startedAt > ms * US_PER_MS
-  );
-  return slow.length / Math.max(1, requests.length);
+function isSlow(request: Operation, ms: number, isRight: (refused: Operation) => boolean): boolean {
+  const { outcome, reason, startedAt, endedAt } = request;
+  const hasFailed = outcome !== "ok" && !(reason === "too-many-siblings" && isRight(request));
+  return hasFailed || endedAt - startedAt > ms * US_PER_MS;
 }
 
 function percent(share: number): string {

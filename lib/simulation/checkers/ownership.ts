@@ -4,8 +4,13 @@
  *
  * For example, n3 hands a range to n4. If n3's disk still has a key of that range at the end, that
  * is a finding. During the run, rings may differ and such copies may exist, as moves take time.
+ *
+ * Members and owners change only on an operator's order. Other checkers demand less of a range that
+ * has moved and of a node that was removed, so nodes must not bring either about by themselves.
  */
-import { always, type Checker, type Finding } from "./checker.ts";
+import { isMembershipFault } from "../../faults/fault_traits.ts";
+import { usOf } from "../../faults/link_rules.ts";
+import { always, type Checker, type Evidence, type Finding } from "./checker.ts";
 
 export const ownership: Checker = {
   name: "ownership",
@@ -13,7 +18,7 @@ export const ownership: Checker = {
     "all nodes have the same ring, ranges have N distinct owners, and other nodes have no copies",
   asserted: always,
   check(evidence) {
-    const findings: Finding[] = [];
+    const findings = unorderedChanges(evidence);
     const versions = new Set(evidence.rings.map((ring) => ring.version));
     if (versions.size > 1) {
       findings.push({ message: `the nodes have ${versions.size} different rings at the end` });
@@ -35,3 +40,21 @@ export const ownership: Checker = {
     return { examined: ranges, findings };
   },
 };
+
+function unorderedChanges({ news, nodes, notRemoved, record, scenario }: Evidence): Finding[] {
+  const { registers } = record;
+  const findings = nodes
+    .filter((id, i) => !notRemoved.includes(i) && news.entriesOf("removal", id).length === 0)
+    .map((id) => ({ message: `${id} was removed, although no operator had ordered that` }));
+  const orderedAt = Math.min(
+    ...scenario.faults.filter(isMembershipFault).map(({ atMs }) => usOf(atMs)),
+  );
+  const move = registers.firstMove;
+  if (move !== undefined && move.at < orderedAt) {
+    findings.push({
+      message: `${move.node} changed the owners of the range at ${move.start} at ${move.at} µs, ` +
+        "although no operator had changed the members",
+    });
+  }
+  return findings;
+}

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Ring } from "../../dynamo/ring/ring.ts";
 import type { RingState } from "../../dynamo/ring/ring_state.ts";
+import { RegisterLog } from "../record/register_log.ts";
 import { parseScenario } from "../scenario/scenario.ts";
 import type { Evidence } from "./checker.ts";
 import { ownership } from "./ownership.ts";
@@ -26,6 +27,8 @@ function findings(...rings: readonly Ring[]): string[] {
     rings,
     members: 4,
     orphanedReplicas: [],
+    nodes: [],
+    record: { registers: new RegisterLog() },
   };
   return ownership.check(evidence as unknown as Evidence).findings.map(({ message }) => message);
 }

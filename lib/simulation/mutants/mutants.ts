@@ -4,6 +4,7 @@
  * must report it or a named invariant must stop it. The tests use the mutants, and the time machine
  * can put one into a run.
  */
+import { EXCUSE_MUTANTS } from "./excuse_gallery.ts";
 import { INVARIANT_MUTANTS } from "./invariant_gallery.ts";
 import { LISTING_MUTANTS } from "./listing_gallery.ts";
 import { LOSS_MUTANTS } from "./loss_gallery.ts";
@@ -22,6 +23,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LOSS_MUTANTS,
   ...RESTORE_MUTANTS,
   ...LISTING_MUTANTS,
+  ...EXCUSE_MUTANTS,
   ...INVARIANT_MUTANTS,
 ];
 

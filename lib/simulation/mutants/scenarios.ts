@@ -136,7 +136,7 @@ export function olderDisk(seed: number): Scenario {
 }
 
 /** Returns one operation `act` for each key, sent to n1 from the time `ms` on. */
-function each(act: string, ms: number) {
+export function each(act: string, ms: number) {
   return KEYS.map((key, i) => (
     { atUs: at(ms + 5 * i), client: 0, act, key, node: "n1", options: {} }
   ));

@@ -6,6 +6,7 @@
 import { copyFields } from "../../copy_fields.ts";
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
+import type { Hint } from "../../dynamo/types/records.ts";
 import type { Holding } from "./holding.ts";
 
 /**
@@ -21,11 +22,8 @@ interface Ending {
 }
 
 export class EndingLog {
-  /**
-   * The hints that have ended: each time that a node's record with this write lost its hint for
-   * `target`.
-   */
-  readonly hints: (Ending & { readonly target: NodeId })[] = [];
+  /** The hints that have ended: each time that a node's record with this write lost a hint. */
+  readonly hints: (Ending & { readonly hint: Hint })[] = [];
   /**
    * The reapings that came too early: the node reaped the version that replaced the write, and
    * would still have accepted a late copy of the write.
@@ -69,9 +67,9 @@ export class EndingLog {
       if (write === undefined) continue;
       const isGone = !after?.descent.writes.includes(write);
       if (isGone && era > (this.readableIn.get(write) ?? 0)) this.readableIn.set(write, era);
-      for (const { node: target } of before.hintFor ?? []) {
-        const isKept = after?.hintFor?.some((hint) => hint.node === target);
-        if (!isKept) this.hints.push({ node, target, write, at });
+      for (const hint of before.hintFor ?? []) {
+        const isKept = after?.hintFor?.some((each) => each.node === hint.node);
+        if (!isKept) this.hints.push({ node, hint, write, at });
       }
     }
   }

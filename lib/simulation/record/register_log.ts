@@ -60,6 +60,8 @@ export class RegisterLog {
   /** The ring that the cluster was created with. Its registers are not stored on any disk. */
   initialRing: Ring | null = null;
   readonly conflicts: RegisterConflict[] = [];
+  /** The first register on any disk that gave a range other owners than it had. */
+  firstMove: LoggedRegister | undefined = undefined;
   private readonly byEpoch = new Map<number, LoggedRegister[]>();
   /**
    * Every promise that a node has made to a peer to stop serving a range under an epoch. The
@@ -129,6 +131,7 @@ export class RegisterLog {
       this.conflicts.push({ first, second: register });
     }
     others.push(register);
+    if (register.owners.join() !== register.basis.join()) this.firstMove ??= register;
   }
 
   /**

@@ -18,6 +18,7 @@ import { CommitLog } from "./commit_log.ts";
 import { type CopyChange, CopyLog } from "./copy_log.ts";
 import { DotMap } from "./dot_map.ts";
 import { EndingLog } from "./ending_log.ts";
+import { ExpiryLog } from "./expiry_log.ts";
 import type { Descent, Holding } from "./holding.ts";
 import { contentOf, effectsOf, hasLostPast, haveSameDots, textOf, versionsOf } from "./holding.ts";
 import { type Fence, RegisterLog, type Served } from "./register_log.ts";
@@ -93,16 +94,14 @@ export class RunRecord implements Witness {
    * up.
    */
   readonly servedBehindFence: { node: NodeId; served: Served; at: number }[] = [];
-  /**
-   * The cases in which a node set its disk aside as outdated, although no fault can have made it
-   * so.
-   */
-  readonly needlessSetAsides: { readonly node: NodeId; readonly at: number }[] = [];
+  /** The cases in which a node set aside a disk with records. `erasBehind` is that disk's age. */
+  readonly setAsides: { node: NodeId; at: number; erasBehind: number }[] = [];
   readonly suspicions: Suspicion[] = [];
   readonly forwardings: Forwarding[] = [];
   registers = new RegisterLog();
   faults = new FaultLog();
   endings = new EndingLog();
+  expiries = new ExpiryLog();
   /** The data directories that nodes were removed with, as `node/dataId`. */
   readonly removedData = new Set<string>();
   /**
@@ -198,6 +197,7 @@ export class RunRecord implements Witness {
     if (before !== undefined) this.endings.onChanged(this.idOf(node), before, holding, at);
     if (hasLostPast(holding, before)) {
       this.copies.onReaped(this.idOf(node), key, at);
+      this.expiries.onShortened(this.idOf(node), key, siblings, at);
       const replaced = [...effectsOf(holding, this.history)].filter((id) =>
         !descent.writes.includes(id)
       );
@@ -257,6 +257,7 @@ export class RunRecord implements Witness {
     if (change?.owners.includes(change.node) && writes.every((id) => id === undefined)) {
       for (const write of change.writes.keys()) this.copies.reaped.add(write);
       this.copies.onReaped(change.node, key, at);
+      this.expiries.onRemoved(change.node, key, lost.siblings, at);
       this.endings.onReaped(change.node, change.writes.keys(), at);
     }
   }
@@ -321,16 +322,9 @@ export class RunRecord implements Witness {
     this.faults.entries.push({ kind: "swap", node, at, diskAt });
   }
 
-  setAside(index: number, at: number): void {
-    const node = this.idOf(index);
-    const hasRecords = [...this.holdings.values()].some((nodes) => nodes.has(index));
-    // A disk can rightly be outdated only after a rollback: the node's own, or another node's while
-    // this node has a new disk.
-    const joins = this.faults.entries.filter(({ kind }) => kind === "join");
-    const wasSwapped = [...this.swaps, ...joins].some((each) => each.node === node);
-    if (hasRecords && (this.diskReturnedAt < 0 || !wasSwapped)) {
-      this.needlessSetAsides.push({ node, at });
-    }
+  setAside(node: number, era: number, at: number): void {
+    if (![...this.holdings.values()].some((nodes) => nodes.has(node))) return;
+    this.setAsides.push({ node: this.idOf(node), at, erasBehind: this.eraPeak - era });
   }
 
   fenced(sender: NodeId, { start, end, epoch }: Fence, node: NodeId, at: number): void {

@@ -2,6 +2,7 @@
  * The processes of a simulated cluster: starts and stops them, schedules the events that arrive,
  * and executes their replicas' effects.
  */
+import type { Replica } from "../../dynamo/replica.ts";
 import type { Effect, EffectSink, Event } from "../../dynamo/types/events.ts";
 import { isInGroup } from "../../faults/fault_traits.ts";
 import type { Guard } from "../../dynamo/types/guards.ts";
@@ -9,6 +10,7 @@ import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
 import { heldAccess } from "../faults/holds.ts";
 import { hasAffected } from "../faults/machine_changes.ts";
+import type { NodeMoment } from "../record/expiry_log.ts";
 import { stepUsOf, whyQueueFull } from "./capacity.ts";
 import { type DiskOperation, type DiskWatcher, HEALTHY } from "./disk_operations.ts";
 import { fencePromised, notYetDurable, servedAsOwner } from "./durability.ts";
@@ -92,7 +94,8 @@ export class Processes {
   renewDisk(machine: Machine, boot: number): void {
     if (!machine.isUp || machine.boot !== boot) return;
     this.stop(machine, 0);
-    this.world.driver.witness?.setAside?.(machine.index, this.world.now);
+    const era = machine.disk.document?.state.era ?? 0;
+    this.world.driver.witness?.setAside?.(machine.index, era, this.world.now);
     machine.wipe(this.diskWatcher(machine));
     this.start(machine);
   }
@@ -151,6 +154,10 @@ export class Processes {
       event.request.purpose === "handoff";
     if (isHandoff) machine.handoffs.add(event.id);
     world.driver.witness?.faults?.onDelivered(machine.id, event, world.now);
+    if (event.kind === "scanned") {
+      const { pastMax } = world.knobs;
+      world.driver.witness?.expiries?.onScanned(this.momentOf(machine), event.records, pastMax);
+    }
     this.step(machine, event);
     // The peak is measured after the step, so that a hint that was refused at once is not counted.
     if (isHandoff) machine.handoffsPeak = Math.max(machine.handoffsPeak, machine.handoffs.size);
@@ -257,6 +264,9 @@ export class Processes {
       case "call":
         this.reportDurability(machine, effect);
         world.driver.witness?.faults?.onCall(machine.id, effect, world.now);
+        if (effect.request.method === "reap.drop") {
+          world.driver.witness?.expiries?.onDropOrdered(machine.id, effect.request.keys);
+        }
         world.router.call(machine, effect);
         break;
       case "respond":
@@ -274,6 +284,11 @@ export class Processes {
         const { index: node, boot } = machine;
         if (effect.kind === "store") {
           world.driver.witness?.storing?.(node, effect.record);
+          world.driver.witness?.expiries?.onStoring(
+            this.momentOf(machine),
+            effect.record,
+            world.now,
+          );
         }
         if (machine.disk.condition !== HEALTHY) {
           world.faults.markEffective(machine, (fault) => hasAffected(fault, operation, machine));
@@ -289,6 +304,11 @@ export class Processes {
         this.observe(machine, effect.observation);
         break;
     }
+  }
+
+  /** Returns the clock and the settings of a machine whose process is running. */
+  private momentOf({ id: node, clockOffsetUs, replica }: Machine): NodeMoment {
+    return { node, clockUs: this.world.clock + clockOffsetUs, config: (replica as Replica).config };
   }
 
   private reportDurability(

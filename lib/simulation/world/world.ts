@@ -13,6 +13,7 @@ import type { InitialClusterConfig } from "../../dynamo/types/initial_config.ts"
 import type { Knobs } from "../../dynamo/types/knobs.ts";
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
+import type { ExpiryLog } from "../record/expiry_log.ts";
 import type { FaultLog } from "../record/fault_log.ts";
 import type { Fence, Served } from "../record/register_log.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
@@ -164,6 +165,7 @@ export interface OrderedRepair {
  */
 export interface Witness {
   readonly faults?: FaultLog;
+  readonly expiries?: ExpiryLog;
   readonly snapshots?: Snapshot[];
   readonly repairs?: OrderedRepair[];
   /**
@@ -186,9 +188,9 @@ export interface Witness {
   diskReplaced?(node: NodeId, diskAt: number | undefined, at: number): void;
   /**
    * Called when a node has found its disk outdated or removed from the cluster, and continues with
-   * an empty one.
+   * an empty one. `era` is the era that the old disk has saved.
    */
-  setAside?(node: number, at: number): void;
+  setAside?(node: number, era: number, at: number): void;
   suspected?(suspicion: Suspicion): void;
   forwarded?(forwarding: Forwarding): void;
   /** Called when a node promises `peer` that it has stopped serving a range. */
