@@ -70,7 +70,7 @@ export class NodeContext {
   readonly liveness: Liveness = new Liveness(this);
   readonly ownership: LocalOwnership = new LocalOwnership(this);
   readonly requests: Requests = new Requests(this);
-  readonly window: RecordWindow = new RecordWindow(this);
+  readonly recordWindow: RecordWindow = new RecordWindow(this);
 
   constructor(
     readonly initialConfig: InitialClusterConfig,
@@ -134,7 +134,7 @@ export class NodeContext {
   onRing(before: Ring, after: Ring): void {
     this.removal.onRing();
     this.conversations.onRing();
-    this.window.forgetIdle();
+    this.recordWindow.forgetIdle();
     this.recovery.onRing(before, after);
   }
 }

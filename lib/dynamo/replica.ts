@@ -130,7 +130,7 @@ export class Replica {
         this.onTimer(event.id);
         break;
     }
-    this.node.window.giveTurns();
+    this.node.recordWindow.giveTurns();
     this.armTimer();
     out.close();
   }

@@ -274,16 +274,16 @@ export class OrphanedReplicas implements Mover<Offer> {
     for (const listed of keys) {
       const bytes = valueBytes(this.asked(listed)?.record.siblings ?? []);
       if (!missing.has(listed[0])) {
-        if (turn !== null) this.node.window.end(turn, reply.status === "stored" ? bytes : 0);
+        if (turn !== null) this.node.recordWindow.end(turn, reply.status === "stored" ? bytes : 0);
         this.confirm(listed, owner);
-      } else if (turn === null) this.node.window.enter(owner, bytes, this, { listed, owner });
+      } else if (turn === null) this.node.recordWindow.enter(owner, bytes, this, { listed, owner });
       else this.send({ listed, owner }, turn);
     }
   }
 
   onFailed({ id, owner, keys, turn }: OrphanCall): void {
     this.node.conversations.end(id);
-    if (turn !== null) this.node.window.end(turn, null);
+    if (turn !== null) this.node.recordWindow.end(turn, null);
     this.giveUp(owner, keys);
   }
 
@@ -305,7 +305,7 @@ export class OrphanedReplicas implements Mover<Offer> {
   private send({ listed, owner }: Offer, turn: Turn): void {
     const { node } = this;
     const copy = this.asked(listed);
-    if (copy === undefined) return node.window.end(turn, 0);
+    if (copy === undefined) return node.recordWindow.end(turn, 0);
     const { key, siblings } = copy.record;
     const call = new OrphanCall(node.out.nextId(), owner, [listed], turn);
     const conversation = node.conversations.add(call, { kind: "self" });

@@ -121,8 +121,8 @@ export class RangeListings {
     const known = records.filter(({ key }) => !listing.sent.includes(key));
     const all = [...known, ...unknown.map((key) => ({ key, siblings: [] }))];
     const keys = digestsWithin(all, listing.start, listing.end);
-    const { out, window, boot: { bootNumber } } = this.node;
-    const page = { keys, next, large: window.largeOf(records) };
+    const { out, recordWindow, boot: { bootNumber } } = this.node;
+    const page = { keys, next, large: recordWindow.largeOf(records) };
     out.respond(listing.request, { status: "keys", ...page, bootNumber, ...listing.lacks });
   }
 

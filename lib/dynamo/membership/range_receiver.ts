@@ -256,7 +256,12 @@ export class RangeReceiver implements Mover<WantedKey> {
       const next = transfer.startPull(node.config.transferKeysMax);
       if (next === undefined) break;
       const [key, digest] = next;
-      node.window.enter(source, transfer.bytesOf(key), this, { transfer, source, key, digest });
+      node.recordWindow.enter(source, transfer.bytesOf(key), this, {
+        transfer,
+        source,
+        key,
+        digest,
+      });
     }
     if (!transfer.isPageDone) return;
     if (transfer.hasFailed) {
@@ -281,7 +286,7 @@ export class RangeReceiver implements Mover<WantedKey> {
 
   onRecord(pull: KeyPull, reply: PeerReply): void {
     // The link is free for the next record while this one is being stored.
-    this.node.window.end(pull.turn, reply.status === "record" ? replyBytes(reply) : null);
+    this.node.recordWindow.end(pull.turn, reply.status === "record" ? replyBytes(reply) : null);
     if (
       reply.status !== "record" ||
       this.node.out.guard("answer-outdated", this.node.conversations.hasOutdated(pull.id))
@@ -303,7 +308,7 @@ export class RangeReceiver implements Mover<WantedKey> {
 
   finishPull(pull: KeyPull, wentWell: boolean): void {
     this.node.conversations.end(pull.id);
-    this.node.window.end(pull.turn, null);
+    this.node.recordWindow.end(pull.turn, null);
     this.onKeyOver(pull.transfer, pull, wentWell);
   }
 

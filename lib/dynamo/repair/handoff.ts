@@ -139,15 +139,15 @@ export class Handoff implements Mover<WaitingHint> {
 
   /** Sends a small record at once. A large one waits for its turn, and the owner is asked first. */
   private offer(conversation: Conversation, delivery: HintDelivery): void {
-    const { calls, conversations, window } = this.node;
+    const { calls, conversations, recordWindow } = this.node;
     const { id, run, place, siblings, to, turn } = delivery;
     const bytes = valueBytes(siblings);
     if (turn !== null) {
       const keys = [[place.key, hexOf(recordDigest(place.key, siblings))]] as const;
       calls.send(conversation, to, { method: "orphan.check", keys }, turn.timeoutMs);
-    } else if (window.isLarge(bytes)) {
+    } else if (recordWindow.isLarge(bytes)) {
       conversations.end(id);
-      window.enter(to, bytes, this, { run, place });
+      recordWindow.enter(to, bytes, this, { run, place });
     } else this.send(conversation, delivery);
   }
 
@@ -213,7 +213,7 @@ export class Handoff implements Mover<WaitingHint> {
 
   private finish({ id, run, turn }: HintDelivery, movedBytes: number | null = null): void {
     this.node.conversations.end(id);
-    if (turn !== null) this.node.window.end(turn, movedBytes);
+    if (turn !== null) this.node.recordWindow.end(turn, movedBytes);
     this.runs.onDeliveryOver(run);
   }
 

@@ -60,7 +60,7 @@ export class KeyRepairs implements Mover<DueKey> {
   }
 
   begin(exchange: Exchange, differing: DifferingKey): void {
-    this.node.window.enter(exchange.peer, differing.bytes, this, { ...differing, exchange });
+    this.node.recordWindow.enter(exchange.peer, differing.bytes, this, { ...differing, exchange });
   }
 
   onTurn({ exchange, key, atPeer, bytes }: DueKey, turn: Turn): void {
@@ -142,7 +142,7 @@ export class KeyRepairs implements Mover<DueKey> {
   finish(repair: KeyRepair, wentWell: boolean): void {
     const { node } = this;
     node.conversations.end(repair.id);
-    node.window.end(repair.turn, wentWell ? repair.movedBytes : null);
+    node.recordWindow.end(repair.turn, wentWell ? repair.movedBytes : null);
     if (wentWell) node.counters.keysRepaired++;
     this.exchanges.onRepairOver(repair.exchange, wentWell);
   }

@@ -51,7 +51,7 @@ export class LeafScans {
     records: readonly StoredRecord[],
     next: KeyPlace | null,
   ): KeyPage | null {
-    const { trees, ring, window } = this.node;
+    const { trees, ring, recordWindow } = this.node;
     const tree = trees.tree(grid, range);
     if (tree === undefined) return null;
     const wanted = new Set(leaves);
@@ -62,6 +62,6 @@ export class LeafScans {
     const keys = listed.map((
       { key, siblings },
     ): KeyDigest => [key, hexOf(recordDigest(key, siblings))]);
-    return { keys, next, large: window.largeOf(listed) };
+    return { keys, next, large: recordWindow.largeOf(listed) };
   }
 }
