@@ -38,12 +38,13 @@ export async function search(
   const limitMs = RUN_MS_MIN + SLOWDOWN_MAX * budgetSeconds * 1_000;
   let cpuSeconds = 0;
   for (let seed = firstSeed;; seed++) {
-    const outcome = await simulate({ seed }, bug, limitMs);
+    const subject = bug.scenarioOf === undefined ? { seed } : { scenario: bug.scenarioOf(seed) };
+    const outcome = await simulate(subject, bug, limitMs);
     if (outcome === null) return { seed, cpuSeconds, checker: null, hangs: true };
     cpuSeconds += outcome.cpuSeconds;
     if (cpuSeconds > budgetSeconds) return { seed, cpuSeconds, checker: null, hangs: false };
     if (outcome.checkers.length === 0) continue;
-    const baseline = await simulate({ seed }, bug.baseline ?? null, limitMs);
+    const baseline = await simulate(subject, bug.baseline ?? null, limitMs);
     if (baseline === null) return { seed, cpuSeconds, checker: null, hangs: true };
     const checker = outcome.checkers.find((name) => !baseline.checkers.includes(name));
     if (checker !== undefined) return { seed, cpuSeconds, checker, hangs: false };

@@ -28,7 +28,7 @@ Deno.test("yardstick: a run that ends beyond the budget, or never, misses the bu
 
 Deno.test("yardstick: a seed that fails without a guard's cover alone does not count", async () => {
   const bug = WITHOUT_GUARDS.find(({ baseline }) => baseline !== undefined);
-  const simulate = ({ seed }, planted) => {
+  const simulate = ({ scenario: { seed } }, planted) => {
     const fails = planted === bug || (planted === bug.baseline && seed === 0);
     return Promise.resolve({ checkers: fails ? ["a"] : [], cpuSeconds: 1 });
   };
