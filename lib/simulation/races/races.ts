@@ -22,9 +22,9 @@ import { REAPING_RACES } from "./reaping.ts";
 import { RECOVERY_RACES } from "./recovery.ts";
 import { type Race, Stage } from "./stage.ts";
 
-export const RACES = { ...MOVE_RACES, ...RECOVERY_RACES, ...REAPING_RACES };
+const RACES = { ...MOVE_RACES, ...RECOVERY_RACES, ...REAPING_RACES };
 
-export type RaceName = keyof typeof RACES;
+type RaceName = keyof typeof RACES;
 
 /** Maps each guard that a race triggers to that race. */
 export const RACE_OF_GUARD: ReadonlyMap<Guard, RaceName> = new Map(
