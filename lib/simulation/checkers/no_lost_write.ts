@@ -5,8 +5,12 @@
  * For example, the stand-ins n4 and n5 acknowledge a put, and discard it before any owner has it.
  * Each owner then gives a finding.
  *
- * A put passes if a delete may have removed it, even a delete whose outcome is indeterminate. If
- * faults destroyed W copies before a repair, the loss is still a finding, which the budget excuses.
+ * A put passes if a delete may have removed it, even a delete whose outcome is indeterminate. But
+ * such a delete explains a loss only if some disk has stored a tombstone since the put began.
+ * Otherwise one unanswered delete without a context would excuse all later losses of its key.
+ *
+ * If faults destroyed W copies before a repair, the loss is still a finding, which the budget
+ * excuses.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { Holding } from "../healing.ts";
@@ -26,15 +30,23 @@ export const noLostWrite: Checker = {
     const { history, causality, writes, final, record } = evidence;
     const findings: Finding[] = [];
     let examined = 0;
+    // On real processes, and in experiments that keep no record, the nodes are not watched. A
+    // tombstone may then have been stored at any time.
+    const isWatched = evidence.news.entriesOf("start").length > 0;
+    const lastTombstones = new Map(record.tombstoneCommits?.map(({ key, at }) => [key, at]));
     for (const [key, { puts, deletes }] of writes) {
       const deleted = new Deleted(causality, deletes.filter((each) => each.outcome !== "failed"));
+      const surelyDeleted = new Deleted(causality, deletes.filter((each) => each.outcome === "ok"));
+      const lastTombstoneAt = isWatched ? lastTombstones.get(key) ?? -1 : Infinity;
+      const isDeleted = (put: Operation): boolean =>
+        surelyDeleted.has(put) || (deleted.has(put) && put.startedAt <= lastTombstoneAt);
       for (const holding of readable(final.get(key))) {
         const held = new Set(writesIn(holding, history));
         const superseded = causality.pastOf(held);
         for (const put of puts) {
           if (put.outcome !== "ok") continue;
           examined++;
-          if (held.has(put.id) || superseded.has(put.id) || deleted.has(put)) continue;
+          if (held.has(put.id) || superseded.has(put.id) || isDeleted(put)) continue;
           const destroyed = record.copies.excused.get(put.id);
           const message = destroyed !== undefined
             ? describeLoss(put, destroyed, evidence)

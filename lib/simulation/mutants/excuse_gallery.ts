@@ -173,6 +173,33 @@ export const EXCUSE_MUTANTS: readonly Mutant[] = [
     story: "A check of the input is too strict, and refuses a key that the manual allows.",
   },
   {
+    name: "lost-behind-open-delete",
+    about: "nodes acknowledge the puts of a key, but store an empty record",
+    story: "An earlier delete without a context has an unknown outcome, so it may take effect at " +
+      "any time. Judged by the history alone, that delete explains every later loss.",
+    caughtBy: "no-lost-write",
+    seeds: 1,
+    scenario: scripted(
+      { antiEntropyIntervalMs: 0 },
+      [
+        { kind: "pause", atMs: 50, forMs: 300, node: "n1" },
+        { kind: "crash", atMs: 300, node: "n1", downMs: 100 },
+      ],
+      ["delete-blind", 100],
+      ["put", 2_000],
+    ),
+    createHook: () =>
+      stateless({
+        effects: (_machine, effects) => {
+          for (const [i, effect] of effects.entries()) {
+            if (effect.kind !== "store" || effect.record.key !== "k1") continue;
+            effects[i] = { ...effect, record: { key: "k1", siblings: [] } };
+          }
+          return [];
+        },
+      }),
+  },
+  {
     name: "down-node-removed",
     about: "a node removes a member that it believes to be down",
     story: "A short outage then costs a node all its copies, and in a partition each side " +
