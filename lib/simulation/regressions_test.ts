@@ -49,6 +49,8 @@ const REGRESSIONS = {
     "a disk that seemed outdated goes on when no member has a later era any more",
   move_stored_after_the_disks_returned:
     "a new owner may lack a write if it copied the range while W disks were missing",
+  stand_in_owned_before_a_restore:
+    "a stand-in that drops a tombstone reaps nothing, even if it owned the key before a restore",
   dot_of_a_failed_store:
     "a write that gets the dot of a failed store does not hold that one's value",
   boot_check_of_a_full_disk: "a peer whose disk is slow or full answers a boot check at once",

@@ -39,6 +39,8 @@ export class ExpiryLog {
   private readonly long = new Set<string>();
   /** For each key, the nodes that have ordered other owners to reap it. */
   private readonly reapers = new Map<string, readonly NodeId[]>();
+  /** Names each node with each key whose record it last began to remove as a non-owner. */
+  private readonly handedOver = new Set<string>();
   /** For each hint, the virtual time at which its holder's `hintTtlMs` is over. */
   private readonly hintEnds = new Map<string, number>();
 
@@ -98,6 +100,20 @@ export class ExpiryLog {
       const reapers = this.reapers.get(key) ?? [];
       if (!reapers.includes(reaper)) this.reapers.set(key, [...reapers, reaper]);
     }
+  }
+
+  /** Notes that a node begins to remove a record. `isOwner` is what the node's own ring says. */
+  onRemoving(node: NodeId, key: string, isOwner: boolean): void {
+    if (isOwner) this.handedOver.delete(`${node} ${key}`);
+    else this.handedOver.add(`${node} ${key}`);
+  }
+
+  /**
+   * True if the node removed its record as a stand-in or former owner, which is no reaping. The log
+   * of registers may list the node as an owner all the same, as after a restore has undone a move.
+   */
+  wasHandedOver(node: NodeId, key: string): boolean {
+    return this.handedOver.has(`${node} ${key}`);
   }
 
   /** Logs that an owner has removed these tombstones, by its own decision or on an order. */

@@ -254,6 +254,7 @@ export class RunRecord implements Witness {
     const isSpare = equal.length >= (this.registers.initialRing?.n ?? 0);
     const change = isSpare ? null : this.changeOf(node, key, lost, at);
     this.copies.onRemoved(this.idOf(node), key, at, change);
+    if (this.expiries.wasHandedOver(this.idOf(node), key)) return;
     if (change?.owners.includes(change.node) && writes.every((id) => id === undefined)) {
       for (const write of change.writes.keys()) this.copies.reaped.add(write);
       this.copies.onReaped(change.node, key, at);

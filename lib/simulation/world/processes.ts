@@ -282,14 +282,7 @@ export class Processes {
       case "scan-hints": {
         const operation = machine.disk.begin(world.wire.diskRequest(effect));
         const { index: node, boot } = machine;
-        if (effect.kind === "store") {
-          world.driver.witness?.storing?.(node, effect.record);
-          world.driver.witness?.expiries?.onStoring(
-            this.momentOf(machine),
-            effect.record,
-            world.now,
-          );
-        }
+        if (effect.kind === "store" || effect.kind === "remove") this.reportChange(machine, effect);
         if (machine.disk.condition !== HEALTHY) {
           world.faults.markEffective(machine, (fault) => hasAffected(fault, operation, machine));
         }
@@ -303,6 +296,17 @@ export class Processes {
       case "emit":
         this.observe(machine, effect.observation);
         break;
+    }
+  }
+
+  private reportChange(machine: Machine, change: Effect & { kind: "store" | "remove" }): void {
+    const { driver: { witness }, now } = this.world;
+    if (change.kind === "store") {
+      witness?.storing?.(machine.index, change.record);
+      witness?.expiries?.onStoring(this.momentOf(machine), change.record, now);
+    } else {
+      const isOwner = machine.replica?.ring.primariesOfKey(change.key).includes(machine.id);
+      witness?.expiries?.onRemoving(machine.id, change.key, isOwner === true);
     }
   }
 
