@@ -260,7 +260,7 @@ const CONFIG: { readonly [field in ConfigField]: Description } = {
   storageSlowMs: {
     group: "Limits",
     label: "Slow disk",
-    about: "background work waits while more than 1% of disk accesses take longer",
+    about: "background work slows down while more than 1% of disk accesses take longer",
     ...MS,
   },
   transfersMax: {

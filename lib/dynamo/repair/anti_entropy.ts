@@ -3,8 +3,8 @@
  * trees in the background, and exchange the records that differ (SOSP 2007, section 4.7). One
  * comparison with one peer is an *exchange*.
  *
- * A node runs one exchange of its own at a time, and skips the periodic one while its disk is busy
- * (section 6.5). `exchange_turns.ts` picks the peer, and `exchange.ts` decides what to ask next.
+ * A node runs one exchange of its own at a time, and fewer while its disk is busy
+ * (`least_share.ts`). `exchange_turns.ts` picks the peer, and `exchange.ts` decides what to ask next.
  * This file sends the requests, and answers the exchanges that peers have begun. `key_repairs.ts`
  * repairs the keys.
  */
@@ -21,6 +21,7 @@ import { ExchangeOrders } from "./exchange_orders.ts";
 import { ExchangeTurns } from "./exchange_turns.ts";
 import { KeyRepairs } from "./key_repairs.ts";
 import { type LeafScan, LeafScans } from "./leaf_scans.ts";
+import { LeastShare } from "./least_share.ts";
 import { MerkleTree, NOTHING, type TreeHash } from "./merkle.ts";
 
 export class AntiEntropy {
@@ -28,6 +29,8 @@ export class AntiEntropy {
   /** The id of the exchange that this node is running; null if there is none. */
   private exchange: number | null = null;
   readonly turns: ExchangeTurns;
+  private readonly exchangeShare = new LeastShare();
+  private readonly scrubShare = new LeastShare();
   /** True while an operator has paused the periodic exchanges and the scrub. */
   paused = false;
   readonly orders: ExchangeOrders;
@@ -67,7 +70,7 @@ export class AntiEntropy {
     const { node } = this;
     node.trees.resume(node.out);
     this.orders.pump();
-    if (this.isTime()) {
+    if (this.mayBegin && this.exchangeShare.takesTurn(node.disk.isBusy(node.out.now))) {
       const peer = this.turns.next();
       if (peer !== undefined) this.begin(peer);
     }
@@ -75,18 +78,18 @@ export class AntiEntropy {
     node.deadlines.add(at, { kind: "anti-entropy" });
   }
 
-  /** May reread the next owned range to find damage, but not in a pause or on a busy disk. */
+  /** May reread the next owned range to find damage. */
   onScrubTick(): void {
     const { node } = this;
-    if (!this.paused && !node.disk.isBusy(node.out.now)) node.trees.scrub(node.out);
+    if (!this.paused && this.scrubShare.takesTurn(node.disk.isBusy(node.out.now))) {
+      node.trees.scrub(node.out);
+    }
     const at = node.out.now + node.config.scrubIntervalMs * MICROS_PER_MS;
     node.deadlines.add(at, { kind: "scrub" });
   }
 
-  private isTime(): boolean {
-    const { node } = this;
-    return !this.paused && this.exchange === null && node.trees.ready &&
-      !node.disk.isBusy(node.out.now);
+  private get mayBegin(): boolean {
+    return !this.paused && this.exchange === null && this.node.trees.ready;
   }
 
   /**
@@ -214,7 +217,8 @@ export class AntiEntropy {
    * After a network partition, several peers may be back at the same time.
    */
   private visitReturned(): void {
-    const peer = this.isTime() ? this.turns.returned() : undefined;
+    const { disk, out } = this.node;
+    const peer = this.mayBegin && !disk.isBusy(out.now) ? this.turns.returned() : undefined;
     if (peer !== undefined) this.begin(peer);
   }
 

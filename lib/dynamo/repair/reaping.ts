@@ -32,10 +32,13 @@
  */
 import type { NodeContext } from "../node_context.ts";
 import { isDeleted } from "../records/stored_state.ts";
+import type { ClusterConfig } from "../types/config.ts";
 import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
+import type { Knobs } from "../types/knobs.ts";
 import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
 import { pastOf, type Siblings } from "../versions/versions.ts";
+import { LeastShare } from "./least_share.ts";
 import { hexOf, recordDigest, type TreeHash } from "./merkle.ts";
 import { ReapAnswers } from "./reap_answers.ts";
 
@@ -91,6 +94,7 @@ export class Reaping {
   private cursor: KeyPlace | null = null;
   /** The number of pages that the current search for tombstones may still read. */
   private pagesLeft = 0;
+  private readonly share = new LeastShare();
   /** The keys that the scan has found to be reaped next, with their records' digests. */
   private found = new Map<string, TreeHash>();
   /** The keys that are being asked about or wait to be reaped. The scan skips these keys. */
@@ -145,8 +149,8 @@ export class Reaping {
   }
 
   private get eraMs(): number {
-    const { config: { timeoutMs }, knobs, peers } = this.node;
-    return Math.max(knobs.timeoutsPerEra * timeoutMs, ERA_MS_PER_MEMBER * peers.length);
+    const { config, knobs, peers } = this.node;
+    return eraMsOf(config, knobs, peers.length);
   }
 
   /** True if all peers seem up. Reaping a tombstone needs answers from every member. */
@@ -157,19 +161,21 @@ export class Reaping {
 
   // Looking for tombstones ------------------------------------------------------------------------
 
+  /** Allows the search its next pages, unless it yields this turn to a busy disk. */
   private lookAgain(): void {
-    this.pagesLeft = this.node.knobs.reapPagesPerLook;
+    const { disk, knobs, out } = this.node;
+    if (this.share.takesTurn(disk.isBusy(out.now))) this.pagesLeft = knobs.reapPagesPerLook;
     this.look();
   }
 
   /**
    * Scans the next page of the disk for tombstones. Does nothing if a scan is open, the members are
-   * being asked about earlier tombstones, the disk is busy, a peer seems down, or the limit of
-   * pages or of waiting rounds is reached.
+   * being asked about earlier tombstones, a peer seems down, or the limit of pages or of waiting
+   * rounds is reached.
    */
   private look(): void {
     const { node } = this;
-    const isBusy = this.scan !== null || this.isAsking || node.disk.isBusy(node.out.now);
+    const isBusy = this.scan !== null || this.isAsking;
     const isFull = this.rounds.length >= node.knobs.reapRoundsMax;
     if (isBusy || this.pagesLeft === 0 || isFull || !this.canAskAll) return;
     this.pagesLeft--;
@@ -387,6 +393,11 @@ export class Reaping {
     for (const member of call.waiting) if (!byOwner.has(member)) call.waiting.delete(member);
     this.send(call, (owner) => ({ method: "reap.drop", keys: byOwner.get(owner) ?? [] }));
   }
+}
+
+/** Returns the least time between two raises of the era by one node, which has this many peers. */
+export function eraMsOf({ timeoutMs }: ClusterConfig, knobs: Knobs, peers: number): number {
+  return Math.max(knobs.timeoutsPerEra * timeoutMs, ERA_MS_PER_MEMBER * peers);
 }
 
 function digestOf({ key, siblings }: StoredRecord): TreeHash {

@@ -93,7 +93,7 @@ export interface TunableConfig {
   readonly antiEntropyKeysMax: number;
   /**
    * A disk in use is busy while more than 1% of the last minute's sampled accesses took longer than
-   * this time. Background work then waits or slows down (SOSP 2007, section 6.5).
+   * this time. Background work then slows down (SOSP 2007, section 6.5).
    */
   readonly storageSlowMs: number;
   /** The most hints that a node sends to one target at once. */
