@@ -6,7 +6,8 @@
  * - *Heartbeats*, which gossip spreads. The suspicion level phi says how unlikely the present
  *   silence would be if the peer were alive: phi = -log10(1 - F(elapsed)), where F is the
  *   distribution of the gaps between heartbeats (Hayashibara et al., 2004). Gaps are measured in
- *   the longer of the two nodes' gossip intervals, to allow for slow gossip on either side.
+ *   the longer of the two nodes' gossip intervals, to allow for slow gossip on either side, or in
+ *   the members' mean interval if that is longer still.
  * - *Failed calls*, which give evidence sooner, but only about the path from this node. After
  *   enough failures in a row, the peer is believed down until it sends a request or a reply that
  *   is still awaited, or until this node records a new start of the peer.
@@ -48,7 +49,7 @@ interface Peer {
    * when a message ended a suspicion. `looked` moves the time forward by this node's own pauses.
    */
   heardAt: Micros;
-  /** The gossip interval that is the unit of this peer's heartbeat gaps. */
+  /** The longer of the peer's gossip interval and this node's, at the peer's last heartbeat. */
   intervalUs: Micros;
   /** A ring buffer of the latest heartbeat gaps, in intervals. `next` is the index to write. */
   readonly gaps: number[];
@@ -72,6 +73,11 @@ export class FailureDetector {
   private readonly limit: number;
   /** When this node's next gossip tick is due. No peer's silence grows beyond that time. */
   private nextLookAt: Micros = Infinity;
+  /**
+   * The mean gossip interval of the members that this node has heard of. Most heartbeats travel
+   * through other nodes, so even two nodes that gossip quickly hear of each other at this pace.
+   */
+  meanIntervalUs: Micros = 0;
 
   constructor(private readonly config: DetectorConfig) {
     this.limit = deviationsAt(config.phiThreshold);
@@ -117,7 +123,9 @@ export class FailureDetector {
   onHeartbeat(node: NodeId, intervalUs: Micros, now: Micros): void {
     const peer = this.peers.get(node);
     if (peer === undefined) return;
-    const gap = this.silenceOf(peer, now) / peer.intervalUs;
+    // A longer silence was an outage. If it counted in full, one partition of a few minutes would
+    // raise the usual gap so far that a dead peer would be believed up for minutes.
+    const gap = Math.min(this.silenceOf(peer, now) / this.unitOf(peer), gapMax(this.limit));
     if (peer.gaps.length < this.config.phiWindow) peer.gaps.push(gap);
     else peer.gaps[peer.next] = gap;
     peer.next = (peer.next + 1) % this.config.phiWindow;
@@ -158,7 +166,7 @@ export class FailureDetector {
     const peer = this.peers.get(node);
     if (peer === undefined) return Infinity;
     const { mean, deviation } = usualGapOf(peer);
-    return phiOf(this.silenceOf(peer, now) / peer.intervalUs, mean, deviation);
+    return phiOf(this.silenceOf(peer, now) / this.unitOf(peer), mean, deviation);
   }
 
   isUp(node: NodeId, now: Micros): boolean {
@@ -174,8 +182,13 @@ export class FailureDetector {
       silence < this.silenceMax(peer, usualGapOf(peer));
   }
 
-  private silenceMax({ intervalUs }: Peer, { mean, deviation }: UsualGap): Micros {
-    return intervalUs * (mean + this.limit * deviation);
+  private silenceMax(peer: Peer, { mean, deviation }: UsualGap): Micros {
+    return this.unitOf(peer) * (mean + this.limit * deviation);
+  }
+
+  /** Returns the interval in which the peer's heartbeat gaps are measured. */
+  private unitOf({ intervalUs }: Peer): Micros {
+    return Math.max(intervalUs, this.meanIntervalUs);
   }
 
   /** Returns why the node is believed down; null if it is believed up or is not watched. */
@@ -212,6 +225,21 @@ function usualGapOf(peer: Peer): UsualGap {
   for (const gap of gaps) squares += (gap - mean) * (gap - mean);
   const deviation = Math.max(DEVIATION_MIN, Math.sqrt(squares / gaps.length));
   return peer.usual = { mean, deviation };
+}
+
+/**
+ * Returns the longest silence, in gossip intervals, after which a peer is believed down, whatever
+ * gaps have been measured. No gap counts as longer than `gapMax`. So the mean is at most that, and
+ * the deviation at most half of it.
+ */
+export function silenceIntervalsMax(phiThreshold: number): number {
+  const limit = deviationsAt(phiThreshold);
+  return gapMax(limit) + limit * Math.max(DEVIATION_MIN, gapMax(limit) / 2);
+}
+
+/** Returns the shortest silence at which a peer can be believed down, in gossip intervals. */
+function gapMax(limit: number): number {
+  return LEAST.mean + limit * LEAST.deviation;
 }
 
 /** Returns how many standard deviations above the mean a gap must be to reach the given phi. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { FailureDetector, phiOf } from "./failure_detector.ts";
+import { FailureDetector, phiOf, silenceIntervalsMax } from "./failure_detector.ts";
 
 const SECOND = 1_000_000;
 
@@ -30,6 +30,20 @@ Deno.test("detector: a node is up with regular heartbeats, down without, and up 
   assert.deepEqual(made.changes(30 * SECOND), []);
   made.onHeartbeat("a", SECOND, 31 * SECOND);
   assert.ok(made.isUp("a", 32 * SECOND));
+});
+
+Deno.test("detector: whatever gaps it has seen, it believes a node down after the stated silence", () => {
+  const gaps = fc.array(fc.constantFrom(0, 0.5, 1, 6, 30, 600), { maxLength: 120 });
+  fc.assert(
+    fc.property(gaps, fc.constantFrom(0.5, 3, 8, 16), (seconds, phiThreshold) => {
+      const made = new FailureDetector({ phiThreshold, phiWindow: 100 });
+      made.watch("a", SECOND, 0);
+      let now = 0;
+      for (const gap of seconds) made.onHeartbeat("a", SECOND, now += gap * SECOND);
+      assert.ok(!made.isUp("a", now + silenceIntervalsMax(phiThreshold) * SECOND + 1));
+    }),
+    { seed: 1 },
+  );
 });
 
 Deno.test("detector: a longer heartbeat interval of a sender is taken into account", () => {

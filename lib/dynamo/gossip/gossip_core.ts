@@ -85,7 +85,7 @@ interface Reconciliation {
 
 /** The bounds of the adaptive gossip interval, as multiples of the configured interval. */
 const ADAPTIVE_MIN = 0.25;
-const ADAPTIVE_MAX = 4;
+export const ADAPTIVE_MAX = 4;
 /** The factor by which the adaptive interval grows after each interval without a change. */
 const ADAPTIVE_RELAX = 1.25;
 
@@ -261,6 +261,13 @@ export class GossipCore {
       }
     });
     return news;
+  }
+
+  /** The mean of the last known gossip intervals of all nodes, including this one. */
+  get meanIntervalUs(): Micros {
+    let sumMs = 0;
+    for (const { intervalMs } of this.states.values()) sumMs += intervalMs;
+    return sumMs / this.states.size * 1_000;
   }
 
   /** Returns the node's last known gossip interval, or the configured interval if none is known. */

@@ -144,6 +144,7 @@ export class GossipDriver {
 
   onTick(): void {
     const { node } = this;
+    node.detector.meanIntervalUs = this.gossip.meanIntervalUs;
     const changes = node.detector.changes(node.out.now);
     for (const { node: peer } of changes) node.liveness.noteHealth(peer);
     if (changes.length > 0) this.gossip.onChange();

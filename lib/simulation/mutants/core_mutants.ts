@@ -49,8 +49,8 @@ export const writtenAfterFence = () =>
  */
 export const heartbeatsImpatient = () =>
   alterReplica(({ node: { detector } }) => {
-    detector.onHeartbeat = function (this: FailureDetector, id, intervalUs, now) {
-      FailureDetector.prototype.onHeartbeat.call(this, id, intervalUs / 4, now);
+    detector["unitOf"] = function (this: FailureDetector, peer) {
+      return FailureDetector.prototype["unitOf"].call(this, peer) / 4;
     };
   });
 
