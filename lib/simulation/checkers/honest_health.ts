@@ -70,9 +70,10 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
     const incomplete = gapsDuring(key, at, at, evidence)
       .filter(({ node, how }) => how !== "restored" && running.includes(node))
       .map(({ node }) => node);
+    if (incomplete.length === 0) return [];
     const left = steadyOwners(key, at, at, evidence)
       .filter((id) => id !== safeToStop && running.includes(id) && !incomplete.includes(id));
-    if (incomplete.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];
+    if (!isHealthy && left.length >= Math.max(r, w)) return [];
     const message = `${claim}, but ${incomplete[0]} had not got its data of ${key} back`;
     // A wrong "safe to stop" can have two causes. The members may have counted an owner that is
     // gone, if one more owner would explain the verdict. Or they counted the node with the

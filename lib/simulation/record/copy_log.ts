@@ -268,7 +268,7 @@ export class CopyLog {
    */
   onRemoved(node: NodeId, key: string, at: number, change: CopyChange | null): void {
     this.endKeeping(node, key, at);
-    this.touch(node, key, new Set(), at);
+    this.touch(node, key, () => false, at);
     this.everywhere.delete(key);
     // An owner's removal is never an early drop, because an owner removes only tombstones that all
     // members have agreed on.
@@ -305,24 +305,26 @@ export class CopyLog {
   }
 
   /**
-   * Logs that the node has stored a record that holds these writes, which may repair earlier
-   * losses.
+   * Logs that the node has stored a record, which may repair earlier losses. `holds` tells whether
+   * the record holds a write. It reads the key's whole history, so it is asked only where needed.
    */
   onCommitted(
     node: NodeId,
     key: string,
-    writes: ReadonlySet<number>,
+    holds: (write: number) => boolean,
     { tombstones }: Versions,
     at: number,
   ): void {
-    this.endRepaired(key, node, (_, write) => writes.has(write), tombstones, at);
-    for (const write of writes) {
+    this.endRepaired(key, node, (_, write) => holds(write), tombstones, at);
+    this.touch(node, key, holds, at);
+    const isBack = (period: Period): boolean =>
+      period.key === key && period.to > at && holds(period.write);
+    const returned = this.shortages.filter((each) => each.isLast && isBack(each));
+    for (const { write } of returned) {
       this.vanished.delete(write);
       this.excused.delete(write);
     }
-    this.touch(node, key, writes, at);
-    const vanished = [...this.losses, ...this.shortages.filter(({ isLast }) => isLast)];
-    end(vanished.filter(({ write }) => writes.has(write)), at);
+    end([...returned, ...this.losses.filter(isBack)], at);
   }
 
   /**
@@ -359,10 +361,10 @@ export class CopyLog {
     end(repaired ?? [], at);
   }
 
-  private touch(node: NodeId, key: string, writes: ReadonlySet<number>, at: number): void {
+  private touch(node: NodeId, key: string, holds: (write: number) => boolean, at: number): void {
     const gaps = this.gaps.get(key)?.filter((gap) => gap.node === node && gap.to > at) ?? [];
     for (const gap of gaps) if (at > gap.from) gap.touchedAt ??= at;
-    end(gaps.filter(({ write }) => writes.has(write)), at);
+    end(gaps.filter(({ write }) => holds(write)), at);
   }
 
   private endKeeping(node: NodeId, key: string, at: number): void {

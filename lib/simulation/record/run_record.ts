@@ -206,13 +206,10 @@ export class RunRecord implements Witness {
     if (nodes === undefined) this.holdings.set(key, new Map([[node, holding]]));
     else nodes.set(node, holding);
     if (this.copies.isWatched(key)) {
-      this.copies.onCommitted(
-        this.idOf(node),
-        key,
-        effectsOf(holding, this.history),
-        versionsOf(holding),
-        at,
-      );
+      let effects: ReadonlySet<number> | undefined;
+      const holds = (write: number): boolean =>
+        (effects ??= effectsOf(holding, this.history)).has(write);
+      this.copies.onCommitted(this.idOf(node), key, holds, versionsOf(holding), at);
     }
     if (this.removedRunning.has(node)) this.destroyed(node, key, "disowned", at);
   }
