@@ -63,6 +63,7 @@ function readFlags(): Flags {
       "--churn",
       "members come and go (if --faults allows it), and other faults begin while they do",
     )
+    .option("--steady", "only long runs of ordinary life, each about 2 s of CPU time")
     .addOption(
       new Option(
         "--read-fanout <name>",
@@ -90,9 +91,10 @@ function readFlags(): Flags {
   return { ...command.opts<Flags>(), merge: merge.args };
 }
 
-function limitsOf({ churn, readFanout, faults }: Sweep): SwarmLimits {
+function limitsOf({ churn, steady, readFanout, faults }: Sweep): SwarmLimits {
   return {
     churn: churn === true,
+    ...(steady === true ? { style: "steady" } : {}),
     ...(readFanout === undefined ? {} : { readFanout }),
     ...(faults === undefined ? {} : { kinds: kindsOf(faults) }),
   };
@@ -139,10 +141,11 @@ async function fuzz(flags: Flags, limits: SwarmLimits): Promise<FuzzSummary> {
 
 /** Reports a failing seed at once, because a long run may be stopped before shrinking. */
 function announce({ seed, violations: [first] }: SeedOutcome, sweep: Sweep): void {
-  const { faults, churn, readFanout } = sweep;
+  const { faults, churn, steady, readFanout } = sweep;
   const held = faults === undefined ? "" : ` --faults ${faults}`;
   const fanout = readFanout === undefined ? "" : ` --read-fanout ${readFanout}`;
-  const limits = `${held}${churn === true ? " --churn" : ""}${fanout}`;
+  const style = `${churn === true ? " --churn" : ""}${steady === true ? " --steady" : ""}`;
+  const limits = `${held}${style}${fanout}`;
   const again = `${commandLine("fuzz")} --seeds 1 --from ${seed}${limits}`;
   showProgress("");
   log(`seed ${seed}: ${first?.checker}: ${first?.message}\n  again: ${again}`);

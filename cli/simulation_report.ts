@@ -112,6 +112,19 @@ function isUnused({ found, examined }: CheckResult): boolean {
   return found === 0 && examined === 0;
 }
 
+/** Says in which share of the steady seeds, and of the others, each checker examined anything. */
+function describeShares({ seeds, steadySeeds, examined }: FuzzSummary): string[] {
+  const totals = { steady: steadySeeds, other: seeds - steadySeeds };
+  return (["steady", "other"] as const).flatMap((group) => {
+    const total = totals[group];
+    // A share is rounded up, so that 0% means that the checker never examined anything.
+    const shares = Object.entries(examined[group])
+      .map(([name, count]) => `${name} ${Math.ceil(100 * count / total)}%`);
+    const of = plural(total, `${group} seed`);
+    return shares.length === 0 ? [] : [`examined, of ${of}: ${shares.join(", ")}`];
+  });
+}
+
 /** Formats the summary of a fuzz run over many seeds. */
 export function describeFuzz(summary: FuzzSummary, realMs: number): string {
   const { ok, failed, indeterminate } = summary.operations;
@@ -132,6 +145,7 @@ export function describeFuzz(summary: FuzzSummary, realMs: number): string {
     `sometimes: ${counts(Object.fromEntries(situations))}`,
     `runs that needed each guard: ${counts(Object.fromEntries(guards)) || "not counted"}`,
     `never: ${summary.never.join(", ") || "-"}`,
+    ...describeShares(summary),
     `reported in modes with weaker guarantees: ${counts(summary.reported) || "-"}`,
     ...describeBudget(summary),
     `excused: ${summary.excused}`,

@@ -40,6 +40,8 @@ interface Explanation {
 }
 
 const TRACE_ENTRIES_MAX = 20_000;
+/** The diagram of a run with more operations shows only its beginning, and is not printed. */
+const PRINTED_OPERATIONS_MAX = 500;
 /**
  * The diagram of a scripted run ends this long after the last operation has begun or the last fault
  * has ended. From then on, a run only waits and checks.
@@ -73,7 +75,10 @@ export function explain(original: Scenario, options: ExplainOptions): Explanatio
     svg: write("diagram.svg", renderSvg(diagram)),
   };
   const { workload, faults, order } = scenario;
-  const operations = workload.kind === "script" ? workload.operations.length : workload.operations;
+  const { ok, failed, indeterminate } = result.operations;
+  const operations = workload.kind === "script"
+    ? workload.operations.length
+    : ok + failed + indeterminate;
   const text = [
     `${name} fails ${checker}:`,
     `  ${violation?.message}`,
@@ -86,8 +91,7 @@ export function explain(original: Scenario, options: ExplainOptions): Explanatio
     `  watch:  open ${files.shrunk} in the time machine ` +
     `(${commandLine("start")}, page /simulate, tab Run)`,
     "  The drawing leaves out background messages, and what follows the last request or fault.",
-    "",
-    renderText(diagram),
+    ...operations <= PRINTED_OPERATIONS_MAX ? ["", renderText(diagram)] : [],
   ].join("\n");
   return { text, scenario, files };
 }

@@ -25,6 +25,7 @@ const sweepSchema = z.object({
   seeds: count,
   faults: z.string().optional(),
   churn: z.boolean().optional(),
+  steady: z.boolean().optional(),
   readFanout: z.enum(READ_FANOUTS).optional(),
 });
 export type Sweep = Readonly<z.infer<typeof sweepSchema>>;
@@ -37,6 +38,9 @@ const fileSchema = z.object({
   realMs: z.number().min(0),
   summary: z.object({
     seeds: count,
+    steadySeeds: count.default(0),
+    examined: z.object({ steady: z.record(z.string(), count), other: z.record(z.string(), count) })
+      .default(emptySummary().examined),
     operations: z.object({ ok: count, failed: count, indeterminate: count }),
     events: count,
     virtualUs: z.number().min(0),
@@ -147,6 +151,7 @@ function requireSameRun(first: StoredShard, other: StoredShard): void {
     "--seeds": sweep.seeds,
     "--faults": sweep.faults ?? "not given",
     "--churn": sweep.churn === true ? "given" : "not given",
+    "--steady": sweep.steady === true ? "given" : "not given",
     "--read-fanout": sweep.readFanout ?? "not given",
   });
   const expected = factsOf(first);

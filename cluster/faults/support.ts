@@ -50,7 +50,7 @@ export function withoutFaults(scenario: Scenario, skipped: readonly SkippedFault
  * simulator supports, or more nodes or clients than one machine can run.
  */
 export function requireRunnable(scenario: Scenario): void {
-  const { nodes, spares, workload, order, capacity, stored } = scenario;
+  const { nodes, spares, workload, order, capacity, stored, nodeConfig } = scenario;
   if (order !== undefined) {
     throw new ConfigError(
       `order must be left out on real processes, whose events come in an order of their own: ` +
@@ -61,6 +61,12 @@ export function requireRunnable(scenario: Scenario): void {
     throw new ConfigError(
       `capacity must be left out on real processes, which work as fast as their machine: ` +
         `current value is ${JSON.stringify(capacity)}`,
+    );
+  }
+  if (nodeConfig !== undefined) {
+    throw new ConfigError(
+      `nodeConfig must be left out on real processes, which are all started alike: ` +
+        `current value is ${JSON.stringify(nodeConfig)}`,
     );
   }
   if (stored !== undefined) {

@@ -51,9 +51,9 @@ interface FaultTraits {
   /** What the fault excuses. Each excuse leaves something unchecked, so give as few as possible. */
   readonly checks: {
     /**
-     * Which checkers judge a run that has the fault. With `calm`, `always-writeable` and
-     * `calm-suspicions` do. With `obstacle`, only `always-writeable` does, and with `excused`
-     * neither. The fuzzer's calm runs draw only kinds that are not `excused`.
+     * With `calm` or `obstacle`, `always-writeable` judges the puts during the fault. With
+     * `excused`, it judges only the calm periods of a run that has the fault. The fuzzer's calm runs
+     * draw `calm` kinds, and half of them `obstacle` kinds too.
      */
     readonly writeable: "calm" | "obstacle" | "excused";
     /**

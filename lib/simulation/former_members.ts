@@ -3,9 +3,8 @@
  * dropped, or it grows with every change of the membership. Only the membership itself keeps former
  * members, up to a limit.
  */
-import { Membership } from "../dynamo/membership/membership.ts";
 import type { Replica } from "../dynamo/replica.ts";
-import { Ring } from "../dynamo/ring/ring.ts";
+import { collectionsOf } from "./collections.ts";
 
 /** An entry for a former member in one of a node's collections. */
 export interface FormerMemberEntry {
@@ -24,19 +23,5 @@ export function formerMembersIn(replica: Replica): FormerMemberEntry[] {
 
 /** Returns the paths of the maps and sets in the node's state that have an entry for the peer. */
 export function collectionsWith(replica: Replica, peer: string): string[] {
-  const found: string[] = [];
-  const seen = new Set<object>();
-  const visit = (value: unknown, where: string): void => {
-    if (typeof value !== "object" || value === null || seen.has(value)) return;
-    seen.add(value);
-    if (value instanceof Membership || value instanceof Ring || ArrayBuffer.isView(value)) return;
-    if (value instanceof Map || value instanceof Set) {
-      if (value.has(peer)) found.push(where);
-      for (const each of value.values()) visit(each, where);
-      return;
-    }
-    for (const [name, each] of Object.entries(value)) visit(each, `${where}.${name}`);
-  };
-  visit(replica, replica.self);
-  return found;
+  return collectionsOf(replica).filter((each) => each.has(peer)).map(({ where }) => where);
 }

@@ -65,7 +65,7 @@ export function keysToRead(world: World, keys: Iterable<string>, scenario: Scena
  * True if the key became unreadable together with its damaged record, and no member has another
  * copy.
  */
-function isKeyLost({ machines }: World, key: string): boolean {
+export function isKeyLost({ machines }: World, key: string): boolean {
   return isLostWithRecord(key) &&
     machines.every((machine) => isRemoved(machine) || (machine.disk.peek(key) ?? null) === null);
 }

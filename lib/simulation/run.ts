@@ -36,6 +36,7 @@ import { RunDriver } from "./run_driver.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
 import { hasTimeFor, mustReap } from "./unfinished.ts";
+import { SteadyWatch } from "./steady/watch.ts";
 import { compactor } from "./workload/compact_operation.ts";
 import { type OperationCounts, operationCountsOf } from "./workload/operation_counts.ts";
 import { worldOf } from "./world/cluster.ts";
@@ -102,6 +103,8 @@ const VERDICTS_MAX = 1_000;
 
 export class Run {
   readonly simulation: Simulation;
+  /** Judges the background work during the run; null in a lean run. */
+  private readonly watch: SteadyWatch | null;
   private requestsInFlightPeak = 0;
   private sinceSample = 0;
   /**
@@ -123,6 +126,7 @@ export class Run {
       driver: new RunDriver(scenario),
       ...(options.hook === undefined ? {} : { hook: options.hook }),
     });
+    this.watch = options.isLean ? null : new SteadyWatch(scenario);
     if (options.tracer !== undefined) this.simulation.tracer = options.tracer;
     if (!options.isLean) return;
     this.simulation.hash = null;
@@ -166,6 +170,8 @@ export class Run {
       if (!this.simulation.step()) {
         throw new Error("the event queue is empty before the end of the run");
       }
+      const { watch, simulation } = this;
+      if (watch !== null && simulation.now >= watch.nextAt) watch.look(simulation, this.driver);
     } catch (error) {
       this.exception = error instanceof Error ? `${error.name}: ${error.message}` : `${error}`;
     }
@@ -288,6 +294,7 @@ export class Run {
       record,
       news: new News(record.faults.entries, scenario),
       causality,
+      watch: this.watch,
       writes: causality.byKey,
       final: isOver ? finalHoldings(simulation, driver) : new Map(),
       holdingsAtHealing: driver.holdingsAtHealing,

@@ -6,7 +6,8 @@
  * with W = 2, a partition leaves n1 and n4 on one side. If a sloppy put at n1 fails because the
  * other owners are cut off, that is a finding: n4 could have stood in.
  *
- * A put is examined only if nothing else can make it fail:
+ * A put is examined if it falls into a calm (`steady/watch.ts`), whatever faults came before. Any
+ * other put is examined only if nothing else can make it fail:
  * - The only faults are stopped or frozen processes, wiped, slow or full disks, and partitions.
  * - Apart from those, messages and disks are fast compared to `patienceMs`.
  * - No process starts or stops during the put.
@@ -26,18 +27,22 @@ import { FAULTS, type FaultWith } from "../../faults/fault_table.ts";
 import { isDestroying, isInGroup } from "../../faults/fault_traits.ts";
 import { CLIENTS, endOf, type Fault, type FaultKind } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
+import { SPREAD_ROUNDS } from "../../health/time_bounds.ts";
 import type { RunRecord } from "../record/run_record.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { Operation } from "../workload/history.ts";
 import { OPERATION_US_MAX } from "../world/disk_operations.ts";
-import { always, type Checker, type Finding, labelOf } from "./checker.ts";
+import { always, type Checker, type Evidence, type Finding, labelOf } from "./checker.ts";
 import { rightRefusals } from "./refusals.ts";
 import { ZoneLatency } from "../../random/zone_latency.ts";
 
-/** The number of gossip rounds within which all peers hear from a node that has come back. */
-export const RECOVERY_ROUNDS = 10;
 /** A limit on hints that no scenario reaches. With a lower limit, a put may be refused for it. */
 const HINTS_ENOUGH = 10_000;
+/**
+ * The timeout that a put needs in a calm, in multiples of `patienceMs`. It may be forwarded, and wait
+ * for another write of its key on the coordinator's disk and on a replica's.
+ */
+const CALM_PATIENCES = 4;
 
 export const alwaysWriteable: Checker = {
   name: "always-writeable",
@@ -49,12 +54,15 @@ export const alwaysWriteable: Checker = {
     const isExcused = scenario.faults.some(({ kind }) =>
       FAULTS[kind].checks.writeable === "excused"
     );
-    if (isExcused || !isFast(scenario)) return { examined: 0, findings: [] };
+    const knowsReach = !isExcused && isFast(scenario);
     const findings: Finding[] = [];
     const isRightlyRefused = rightRefusals(evidence);
     let examined = 0;
     for (const operation of history.operations) {
-      if (operation.kind !== "put" || !shouldSucceed(operation, scenario, record)) continue;
+      if (operation.kind !== "put") continue;
+      const isDue = isInCalm(operation, evidence) ||
+        (knowsReach && shouldSucceed(operation, scenario, record));
+      if (!isDue) continue;
       examined++;
       if (operation.outcome === "ok" || operation.reason === "gave up") continue;
       if (isRightlyRefused(operation)) continue;
@@ -70,15 +78,12 @@ export const alwaysWriteable: Checker = {
   },
 };
 
-/**
- * True if quorums are sloppy, the table of faults calls all of the scenario's faults `calm`, and
- * apart from those faults messages and disks are fast.
- */
-export function isCalm(scenario: Scenario): boolean {
-  const hasCalmFaults = scenario.faults.every(({ kind }) =>
-    FAULTS[kind].checks.writeable === "calm"
-  );
-  return scenario.config.sloppy && hasCalmFaults && isFast(scenario);
+/** True if a member had all the time that a put needs, in a calm cluster of at least W members. */
+function isInCalm(put: Operation, { scenario: { config }, watch }: Evidence): boolean {
+  const { node, options: { w, pw, timeoutMs }, startedAt, endedAt } = put;
+  const calm = watch?.calms.find(({ from, to }) => from <= startedAt && endedAt <= to);
+  if (calm === undefined || timeoutMs < CALM_PATIENCES * config.patienceMs) return false;
+  return calm.members.includes(node) && calm.members.length >= Math.max(w, pw);
 }
 
 /**
@@ -150,7 +155,7 @@ function shouldSucceed(
   // After a partition has ended, the nodes behind it are believed down until they are heard from.
   // So a partition of the last few gossip rounds still counts.
   const recentPast = {
-    startedAt: startedAt - usOf(RECOVERY_ROUNDS * config.gossipIntervalMs),
+    startedAt: startedAt - usOf(SPREAD_ROUNDS * config.gossipIntervalMs),
     endedAt,
   };
   // A wiped node with a full disk is believed down, because peers take its heartbeats for old ones

@@ -1,49 +1,56 @@
 import assert from "node:assert/strict";
-import type { DownCause } from "../../dynamo/gossip/down_cause.ts";
-import type { Fault } from "../../faults/faults.ts";
-import { parseScenario } from "../scenario/scenario.ts";
-import { calmSuspicions } from "./calm_suspicions.ts";
-import type { Evidence } from "./checker.ts";
+import { mutantNamed } from "../mutants/mutants.ts";
+import { runScenario } from "../run.ts";
+import { parseScenario, type ScenarioInput } from "../scenario/scenario.ts";
 
-const CONFIG = { sloppy: true, gossipIntervalMs: 100, timeoutMs: 1_000 };
-
-/** True if the checker reports it when n1 suspects the peer at this time for missing heartbeats. */
-function isReported(peer: string, atMs: number, ...faults: readonly Fault[]): boolean {
-  return isReportedFor("silent", peer, atMs, ...faults);
+/** Runs five nodes for 20 s, and returns the check with the number of suspicions that occurred. */
+function judged(input: ScenarioInput, mutant?: string) {
+  const scenario = parseScenario({
+    config: { gossipIntervalMs: 100, timeoutMs: 400 },
+    workload: { rate: 1, operations: 100 },
+    durationMs: 20_000,
+    ...input,
+  });
+  const times: number[] = [];
+  const { checks } = runScenario(scenario, {
+    tracer: { observed: (_node, { type }, at) => type === "node-down" && times.push(at) },
+    ...mutant !== undefined && { hook: mutantNamed(mutant)!.createHook() },
+  });
+  return { ...checks.find(({ name }) => name === "calm-suspicions")!, suspicions: times.length };
 }
 
-function isReportedFor(
-  cause: DownCause,
-  peer: string,
-  atMs: number,
-  ...faults: readonly Fault[]
-): boolean {
-  const evidence = {
-    scenario: parseScenario({ nodes: 3, config: CONFIG, network: { latency: "1" }, faults }),
-    nodes: ["n1", "n2", "n3"],
-    record: { suspicions: [{ node: 0, peer, cause, at: atMs * 1_000 }] },
-  };
-  return calmSuspicions.check(evidence as unknown as Evidence).findings.length > 0;
-}
-
-const WIPE = { kind: "wipe", atMs: 100, node: "n2", downMs: 50 } as const;
-const SLOW = { kind: "disk-slow", atMs: 100, forMs: 100, node: "n2", factor: 1_000 } as const;
-
-Deno.test("calm suspicions: a replaced disk that was slow may still be storing the node's new life", () => {
-  assert.equal(isReported("n2", 5_000, WIPE, SLOW), false);
-  assert.equal(isReported("n2", 15_000, WIPE, SLOW), true, "by then it is stored");
-  assert.equal(isReported("n3", 5_000, WIPE, SLOW), true, "the other nodes are not affected");
+Deno.test("calm suspicions: those that a fault explains pass, and the calm after it is examined", () => {
+  for (
+    const fault of [
+      { kind: "crash", atMs: 1_000, node: "n2", downMs: 3_000 },
+      { kind: "loss", atMs: 1_000, forMs: 3_000, probability: 0.9 },
+      { kind: "delay", atMs: 1_000, forMs: 3_000, latency: "5000" },
+    ] as const
+  ) {
+    const { found, examined, suspicions } = judged({ faults: [fault] });
+    assert.ok(suspicions > 0 && examined > 0, fault.kind);
+    assert.equal(found, 0, fault.kind);
+  }
 });
 
-Deno.test("calm suspicions: heartbeats need no disk, and a fast one stores a new life at once", () => {
-  assert.equal(isReported("n2", 5_000, SLOW), true);
-  assert.equal(isReported("n2", 5_000, WIPE), true);
-  assert.equal(isReported("n2", 5_000, WIPE, { ...SLOW, node: "n3" }), true);
+Deno.test("calm suspicions: a false one is found long after a fault of any kind", () => {
+  const faults = [{ kind: "loss", atMs: 0, forMs: 3_000, probability: 0.9 }] as const;
+  assert.ok(judged({ faults }, "heartbeats-impatient").found > 0);
 });
 
-Deno.test("calm suspicions: requests that wait for a disk which was slow may stay unanswered", () => {
-  assert.equal(isReportedFor("unanswered", "n2", 5_000, SLOW), false);
-  assert.equal(isReportedFor("refused", "n2", 5_000, SLOW), true, "its process is running");
-  assert.equal(isReportedFor("unanswered", "n2", 15_000, SLOW), true, "by then all are answered");
-  assert.equal(isReportedFor("unanswered", "n3", 5_000, SLOW), true, "its own disk is fast");
+Deno.test("calm suspicions: nothing is examined while messages take longer than the patience", () => {
+  const { found, examined, suspicions } = judged({ network: { latency: "all=uniform(0,900)" } });
+  assert.ok(suspicions > 0);
+  assert.deepEqual([found, examined], [0, 0]);
+});
+
+Deno.test("calm suspicions: nodes that gossip ten times as often as the others suspect nobody", () => {
+  const quick = { gossipIntervalMs: 100 };
+  const { suspicions, examined } = judged({
+    nodes: 16,
+    config: { gossipIntervalMs: 1_000 },
+    nodeConfig: { n1: quick, n2: quick },
+  });
+  assert.ok(examined > 0);
+  assert.equal(suspicions, 0);
 });

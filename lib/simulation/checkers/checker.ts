@@ -25,6 +25,7 @@ import type { FormerMemberEntry } from "../former_members.ts";
 import type { Holding } from "../healing.ts";
 import type { RunRecord } from "../record/run_record.ts";
 import type { Scenario } from "../scenario/scenario.ts";
+import type { SteadyWatch } from "../steady/watch.ts";
 import type { History, Operation } from "../workload/history.ts";
 import type { Tracer } from "../world/tracer.ts";
 import type { Causality, KeyWrites } from "./causality.ts";
@@ -42,6 +43,8 @@ export interface Evidence {
    */
   readonly news: News;
   readonly causality: Causality;
+  /** The verdicts on the background work during the run; absent or null if nothing watched it. */
+  readonly watch?: SteadyWatch | null;
   readonly writes: ReadonlyMap<string, KeyWrites>;
   /** For every key, the replicas on its owners at the end of the run. */
   readonly final: ReadonlyMap<string, readonly Holding[]>;

@@ -32,6 +32,7 @@ import { removedStayOut } from "./removed_stay_out.ts";
 import { snapshotsHold } from "./snapshots_hold.ts";
 import { tombstonesGo } from "./tombstones_go.ts";
 import { trueTrees } from "./true_trees.ts";
+import { UNDER_LOAD } from "./under_load.ts";
 import { uniqueDots } from "./unique_dots.ts";
 
 export type { Checker, Evidence, Violation } from "./checker.ts";
@@ -64,6 +65,7 @@ export const CHECKERS: readonly Checker[] = [
   overloadEnds,
   snapshotsHold,
   listedKeys,
+  ...UNDER_LOAD,
 ];
 
 /** A broken rule that one of the known holes in docs/guarantees.md explains. */

@@ -13,6 +13,7 @@ import type { Mutant } from "./mutant.ts";
 import { REPAIR_MUTANTS } from "./repair_gallery.ts";
 import { REQUEST_MUTANTS } from "./request_gallery.ts";
 import { RESTORE_MUTANTS } from "./restore_gallery.ts";
+import { STEADY_MUTANTS } from "./steady_gallery.ts";
 import { VERSION_MUTANTS } from "./version_gallery.ts";
 
 export const MUTANTS: readonly Mutant[] = [
@@ -24,6 +25,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RESTORE_MUTANTS,
   ...LISTING_MUTANTS,
   ...EXCUSE_MUTANTS,
+  ...STEADY_MUTANTS,
   ...INVARIANT_MUTANTS,
 ];
 

@@ -9,7 +9,7 @@ import { RACE_OF_GUARD } from "../races/races.ts";
 import { noSometimes, SOMETIMES_NAMES, type SometimesCounts } from "../report/sometimes.ts";
 import type { Run } from "../run.ts";
 import type { OutcomeCounts } from "../workload/operation_counts.ts";
-import { type SwarmLimits, swarmRun } from "./swarm.ts";
+import { isSteady, type SwarmLimits, swarmRun } from "./swarm.ts";
 
 /**
  * The situations that a few hundred seeds should reach. A guard that has a race is not among them,
@@ -28,6 +28,13 @@ export interface SeedOutcome extends Omit<FuzzSummary, "seeds" | "never" | "fail
 
 export interface FuzzSummary {
   readonly seeds: number;
+  /** How many of the seeds were steady. */
+  readonly steadySeeds: number;
+  /**
+   * For each checker, the number of steady seeds and of other seeds in which it had something to
+   * examine. A checker that hardly ever does proves little.
+   */
+  readonly examined: Readonly<Record<"steady" | "other", Readonly<Record<string, number>>>>;
   readonly operations: OutcomeCounts;
   readonly events: number;
   readonly virtualUs: number;
@@ -52,18 +59,23 @@ export interface FuzzSummary {
 
 /** Draws the scenario of a seed, runs it, and returns the outcome. */
 export function fuzzSeed(seed: number, limits: SwarmLimits = {}): SeedOutcome {
-  return finishSeed(swarmRun(seed, limits));
+  return finishSeed(swarmRun(seed, limits), isSteady(seed, limits));
 }
 
-export function finishSeed(run: Run): SeedOutcome {
+export function finishSeed(run: Run, steady = false): SeedOutcome {
   const result = run.finish();
   const { seed, config: { mode } } = run.scenario;
   const reported = result.checks.filter((check) => !check.asserted && check.found > 0)
     .map((check) => [`${mode}: ${check.name}`, 1] as const);
   const { ok, failed, indeterminate } = result.operations;
+  const examined = Object.fromEntries(
+    result.checks.map(({ name, examined }) => [name, examined > 0 ? 1 : 0]),
+  );
   return {
     seed,
     mode,
+    steadySeeds: steady ? 1 : 0,
+    examined: steady ? { steady: examined, other: {} } : { steady: {}, other: examined },
     operations: { ok, failed, indeterminate },
     events: result.events,
     virtualUs: Math.round(result.virtualMs * 1_000),
@@ -80,6 +92,8 @@ export function finishSeed(run: Run): SeedOutcome {
 export function emptySummary(): FuzzSummary {
   return {
     seeds: 0,
+    steadySeeds: 0,
+    examined: { steady: {}, other: {} },
     operations: { ok: 0, failed: 0, indeterminate: 0 },
     events: 0,
     virtualUs: 0,
@@ -106,6 +120,11 @@ export function addSummaries(a: FuzzSummary, b: FuzzSummary): FuzzSummary {
   const sometimes = added(a.sometimes, b.sometimes);
   return {
     seeds: a.seeds + b.seeds,
+    steadySeeds: a.steadySeeds + b.steadySeeds,
+    examined: {
+      steady: added(a.examined.steady, b.examined.steady),
+      other: added(a.examined.other, b.examined.other),
+    },
     operations: added(a.operations, b.operations),
     events: a.events + b.events,
     virtualUs: a.virtualUs + b.virtualUs,

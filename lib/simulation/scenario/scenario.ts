@@ -24,6 +24,7 @@ import type { Deviation } from "../world/event_order.ts";
 import { DEVIATIONS_MAX, readDeviation } from "./deviations.ts";
 import { Fields, ID, ID_RULE, NODES_MAX, ScenarioError, ZONE_RULE } from "../../config/fields.ts";
 import { parseJsonText } from "./json_text.ts";
+import { type NodeConfig, readNodeConfig } from "./node_config.ts";
 import { RELEASE } from "./release.ts";
 import { readStoredKeys, type StoredKeys } from "./stored_keys.ts";
 import { readZones, zoneNames, zonesInUse } from "../../config/zones.ts";
@@ -46,6 +47,8 @@ export interface Scenario {
   /** The nodes that are not members at the start, but may join later. */
   readonly spares: readonly RingMember[];
   readonly config: ClusterConfig;
+  /** The settings in which single nodes differ from `config`. */
+  readonly nodeConfig?: NodeConfig;
   readonly network: {
     /**
      * The latency spec for messages between nodes: the legs W, A, R, S and other
@@ -104,6 +107,7 @@ export interface ScenarioInput {
   /** The nodes that are not members at the start, but may join later. */
   readonly spares?: readonly Partial<RingMember>[];
   readonly config?: Partial<ClusterConfig>;
+  readonly nodeConfig?: NodeConfig;
   readonly network?: {
     readonly latency?: string;
     readonly clients?: string;
@@ -152,6 +156,8 @@ export function parseScenario(input: unknown, ownFields: readonly string[] = [])
     nodes,
     spares,
     config,
+    ...fields.has("nodeConfig") &&
+      { nodeConfig: readNodeConfig(fields.object("nodeConfig"), ids, config) },
     network: {
       latency: network.legs("latency", "1"),
       clients: network.latency("clients", "0"),

@@ -3,7 +3,7 @@
  * 2002) over faults, operations, clients, keys and nodes, then simpler values. The number of runs is
  * limited.
  *
- * First the run's operations are converted to a script, so that omitting one does not change the times
+ * The run's operations are converted to a script, so that omitting one does not change the times
  * of the others.
  */
 import type { Fault } from "../../faults/faults.ts";
@@ -30,6 +30,13 @@ interface Shrunk {
 
 /** The most steps that one run may take. A candidate scenario that needs more is rejected. */
 const STEPS_MAX = 2_000_000;
+/**
+ * The search ends once its runs have taken this many steps together, about a minute of CPU time.
+ * Only long runs reach this limit before the limit on tries.
+ */
+const TOTAL_STEPS_MAX = 12_000_000;
+/** A workload with more operations is not converted to a script, which nobody could read. */
+const SCRIPTED_MAX = 20_000;
 
 /**
  * Returns the smallest scenario found that fails the same checker. Throws if the given scenario
@@ -42,7 +49,12 @@ export function shrink(scenario: Scenario, options: ShrinkOptions): Shrunk {
       `Cannot shrink '${scenario.name}': checker ${options.checker} finds no violation in it`,
     );
   }
-  search.tryOut(scripted(scenario, options));
+  if (!scenario.endWhenIdle && scenario.workload.kind === "mix") {
+    // A load that never stops has many operations. A shorter run makes all later tries cheaper.
+    shrinkFaults(search);
+    shrinkDuration(search);
+  }
+  search.tryOut(scripted(search.best, options));
   let before: string;
   do {
     before = JSON.stringify(search.best);
@@ -59,6 +71,7 @@ export function shrink(scenario: Scenario, options: ShrinkOptions): Shrunk {
 /** Keeps the smallest failing scenario so far, and counts the runs. */
 class Search {
   tries = 0;
+  private steps = 0;
   private found: { scenario: Scenario; result: RunResult } | null = null;
 
   constructor(private readonly options: ShrinkOptions) {}
@@ -72,7 +85,7 @@ class Search {
   }
 
   get isOver(): boolean {
-    return this.tries >= this.options.triesMax;
+    return this.tries >= this.options.triesMax || this.steps >= TOTAL_STEPS_MAX;
   }
 
   /**
@@ -83,6 +96,7 @@ class Search {
     if (this.isOver) return false;
     this.tries++;
     const result = resultOf(scenario, this.options);
+    this.steps += result?.events ?? STEPS_MAX;
     const fails = result?.violations.some((each) => each.checker === this.options.checker) ?? false;
     if (result !== null && fails) this.found = { scenario, result };
     this.options.onProgress?.(this.tries, this.best);
@@ -112,7 +126,8 @@ function scripted(scenario: Scenario, options: ShrinkOptions): Scenario {
   if (scenario.workload.kind === "script") return scenario;
   const run = Run.start(scenario, options.run?.() ?? {});
   run.advance(STEPS_MAX);
-  return withScript(scenario, run.driver.history.operations);
+  const { operations } = run.driver.history;
+  return operations.length > SCRIPTED_MAX ? scenario : withScript(scenario, operations);
 }
 
 function shrinkFaults(search: Search): void {
@@ -121,6 +136,14 @@ function shrinkFaults(search: Search): void {
     () => search.best.faults,
     (faults: readonly Fault[]) => ({ ...search.best, faults }),
   );
+}
+
+/** Shortens the run by a half, a quarter and so on, as long as it still fails. */
+function shrinkDuration(search: Search): void {
+  for (let parts = 2; parts <= 8 && !search.isOver;) {
+    const durationMs = Math.floor(search.best.durationMs * (1 - 1 / parts));
+    if (durationMs === 0 || !search.tryOut({ ...search.best, durationMs })) parts *= 2;
+  }
 }
 
 /** Removes deviations from an ordered run. The run stays ordered even if none is left. */
@@ -212,6 +235,7 @@ function simplify(search: Search): void {
     (s) => ({ ...s, nodes: s.nodes.map(({ id }) => ({ id, weight: 1 })) }),
     ({ capacity: _capacity, ...s }) => s,
     ({ stored: _stored, ...s }) => s,
+    ({ nodeConfig: _nodeConfig, ...s }) => s,
     (s) => ({ ...s, network: { latency: "1", clients: "0" } }),
     (s) => ({ ...s, disk: { load: "0.05", store: "0.2" } }),
     (s) => ({ ...s, config: { ...s.config, coordinator: "first" } }),

@@ -31,19 +31,27 @@ import {
 import { drawKnobs } from "./swarm_knobs.ts";
 import { drawOverload } from "./swarm_overload.ts";
 import { drawSnapshots } from "./swarm_snapshots.ts";
+import { drawSteady } from "./swarm_steady.ts";
 import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 
 /**
  * The way in which a seed's run is drawn. An `overload` run has nodes of limited capacity, and a
- * spike of load above it. A `snapshots` run restores all nodes.
+ * spike of load above it. A `snapshots` run restores all nodes. A `steady` run is up to an hour of
+ * ordinary life.
  */
-type Style = "aimed" | "scattered" | "overload" | "snapshots" | StoryName;
+type Style = "aimed" | "scattered" | "overload" | "snapshots" | "steady" | StoryName;
+
+/**
+ * One seed in this many is steady, so that steady runs take about a third of the time. They are not
+ * drawn at random, since one more or fewer would change the cost of a few hundred seeds a lot.
+ */
+const SEEDS_PER_STEADY = 50;
 
 /**
  * The share of each style among the seeds. The remaining seeds are scattered. An overload costs as
  * much as eight aimed runs, and a story as much as four.
  */
-const SHARES = { aimed: 0.8, overload: 0.008, snapshots: 0.05, story: 0.012 };
+const SHARES = { aimed: 0.8, overload: 0.02, snapshots: 0.05, story: 0.012 };
 
 /** Restrictions on the random scenarios. */
 export interface SwarmLimits {
@@ -86,7 +94,9 @@ const OPERATIONS_MAX = 240;
  */
 export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOptions): Run {
   const random = SeededRandom.from(seed).child("swarm");
-  const style = limits.style ?? drawStyle(random.child("style"), limits);
+  const style = isSteady(seed, limits)
+    ? "steady"
+    : limits.style ?? drawStyle(random.child("style"), limits);
   const story = STORY_NAMES.find((name) => name === style) ?? null;
   const readFanout = limits.readFanout ??
     (chance(random.child("read fanout"), 1 / 3) ? "quorum" : "all");
@@ -98,7 +108,10 @@ export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOp
     return aimedRun(seed, random.child("aimed"), aim, options);
   }
   let scenario: Scenario;
-  if (style === "overload") scenario = drawOverload(seed, random.child("overload"), config);
+  if (style === "steady") {
+    const wanted = { kinds: limits.kinds ?? FAULT_KINDS, isChurn, config };
+    scenario = drawSteady(seed, random.child("steady"), wanted);
+  } else if (style === "overload") scenario = drawOverload(seed, random.child("overload"), config);
   else if (style === "snapshots") scenario = drawSnapshots(seed, random.child("snapshots"), config);
   else scenario = drawScattered(seed, random, { ...limits, readFanout, calm }, story);
   return Run.start(scenario, options);
@@ -108,11 +121,19 @@ export function swarmScenario(seed: number, limits?: SwarmLimits): Scenario {
   return swarmRun(seed, limits).scenario;
 }
 
-function drawStyle(random: SeededRandom, { kinds, calm, churn }: SwarmLimits): Style {
-  const isLimited = kinds !== undefined || calm === true || churn === true;
+export function isSteady(seed: number, limits: SwarmLimits): boolean {
+  if (limits.style !== undefined) return limits.style === "steady";
+  return !isLimited(limits) && seed % SEEDS_PER_STEADY === 0;
+}
+
+function isLimited({ kinds, calm, churn }: SwarmLimits): boolean {
+  return kinds !== undefined || calm === true || churn === true;
+}
+
+function drawStyle(random: SeededRandom, limits: SwarmLimits): Style {
   const draw = random.float();
   if (draw < SHARES.aimed) return "aimed";
-  if (isLimited) return "scattered";
+  if (isLimited(limits)) return "scattered";
   if (draw < SHARES.aimed + SHARES.overload) return "overload";
   if (draw < SHARES.aimed + SHARES.overload + SHARES.snapshots) return "snapshots";
   return draw >= 1 - SHARES.story ? pick(random, STORY_NAMES) : "scattered";

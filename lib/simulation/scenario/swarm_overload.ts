@@ -58,8 +58,11 @@ export function drawOverload(
       hintedHandoff: true,
       gossipIntervalMs: 1_000,
       antiEntropyIntervalMs: pick(random, [0, 5_000]),
+      scrubIntervalMs: 10_000,
     },
     network: { latency: pick(random, ["1", "exp(1)", "uniform(0,5)"]) },
+    // With slow commits the disks are busy, and background work takes its least share of the nodes.
+    disk: { store: pick(random.child("disk"), ["0.2", "mix(0.9*2+0.1*80)"]) },
     capacity: { stepsPerSecond: STEPS_PER_SECOND, queueMax: pick(random, [60, 100]) },
     workload: {
       clients,

@@ -114,6 +114,11 @@ export class SimulatedDisk {
     return this.damaged.isReadable(key) ? this.records.get(key) : null;
   }
 
+  /** True if the key's record is damaged, even if it can still be read from the cache. */
+  isDamaged(key: string): boolean {
+    return !this.damaged.isReadable(key) || this.damaged.isCached(key);
+  }
+
   keys(): Iterable<string> {
     return this.records.keys();
   }

@@ -4,6 +4,7 @@
  */
 import { Replica } from "../../dynamo/replica.ts";
 import { type Boot, BOOT_NUMBERS } from "../../dynamo/types/boot.ts";
+import type { TunableConfig } from "../../dynamo/types/config.ts";
 import type { Event } from "../../dynamo/types/events.ts";
 import type { InitialClusterConfig } from "../../dynamo/types/initial_config.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
@@ -77,6 +78,8 @@ export class Machine {
    * or its removal is given up.
    */
   isGone = false;
+  /** The settings in which this machine's process differs from the cluster's configuration. */
+  ownConfig: Partial<TunableConfig> | undefined = undefined;
   /** The name of the restore that the process is started with, as with the flag `--restored`. */
   restored: string | undefined = undefined;
   /** The number of active `pause` faults. The process is frozen while this is above 0. */
@@ -147,7 +150,9 @@ export class Machine {
     const ids = dice === undefined ? {} : { idsFrom: CALL_IDS_FROM };
     const flags = restored === undefined ? {} : { restored };
     const boot = alter({ self: this.id, ...ids, ...flags, ...this.disk.boot(bootNumber) });
-    this.replica = new Replica(initialConfig, random, boot, rules);
+    const config = { ...initialConfig.config, ...this.ownConfig };
+    const own = this.ownConfig === undefined ? initialConfig : { ...initialConfig, config };
+    this.replica = new Replica(own, random, boot, rules);
     this.timerDue = Infinity;
     this.timerScheduled = Infinity;
     this.isTimerQueued = false;

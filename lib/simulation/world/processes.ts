@@ -11,6 +11,7 @@ import type { Versioning } from "../../dynamo/versions/versions.ts";
 import { heldAccess } from "../faults/holds.ts";
 import { hasAffected } from "../faults/machine_changes.ts";
 import type { NodeMoment } from "../record/expiry_log.ts";
+import { calmBetween } from "../steady/calm.ts";
 import { stepUsOf, whyQueueFull } from "./capacity.ts";
 import { type DiskOperation, type DiskWatcher, HEALTHY } from "./disk_operations.ts";
 import { fencePromised, notYetDurable, servedAsOwner } from "./durability.ts";
@@ -56,6 +57,7 @@ export class Processes {
   start(machine: Machine): void {
     if (machine.isGone) return;
     const { world, hook } = this;
+    world.disturb();
     const replica = machine.start(
       world.initialConfig,
       (boot) => ({ ...hook?.boot?.(boot) ?? boot, knobs: world.knobs }),
@@ -70,6 +72,7 @@ export class Processes {
   /** Ends a process at once. Callers that wait for its answers see their connections break. */
   stop(machine: Machine, torn: number): void {
     const { tracer, clock, now } = this.world;
+    this.world.disturb();
     if (tracer?.concluded !== undefined) {
       const open = machine.replica?.requestsUnderWay(clock + machine.clockOffsetUs) ?? [];
       for (const request of open) tracer.concluded(machine.id, request, now);
@@ -369,7 +372,9 @@ export class Processes {
     this.observations.set(observation.type, (this.observations.get(observation.type) ?? 0) + 1);
     if (observation.type === "node-down") {
       const { peer, cause } = observation;
-      world.driver.witness?.suspected?.({ node: machine.index, peer, cause, at: world.now });
+      const calmSince = calmBetween(world, machine.id, peer);
+      const suspicion = { node: machine.index, peer, cause, at: world.now, calmSince };
+      world.driver.witness?.suspected?.(suspicion);
     }
     if (observation.type === "forward") this.reportForward(machine, observation);
     world.tracer?.observed?.(machine.id, observation, world.now);

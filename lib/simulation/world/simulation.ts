@@ -19,6 +19,9 @@ import type { Distribution, Legs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { FaultDriver } from "../faults/fault_driver.ts";
 import { type Fault, FAULTS_MAX } from "../../faults/faults.ts";
+import { usOf } from "../../faults/link_rules.ts";
+import { delayMsMax } from "../../health/time_bounds.ts";
+import type { NodeConfig } from "../scenario/node_config.ts";
 import type { Capacity } from "./capacity.ts";
 import { type Dice, MESSAGE_IDS_FROM } from "./dice.ts";
 import { SimulatedDisk } from "./disk.ts";
@@ -49,6 +52,7 @@ export interface SimulationOptions {
   /** The capacity of each node. Without it, steps take no time. */
   readonly capacity?: Capacity | undefined;
   readonly knobs?: Partial<Knobs> | undefined;
+  readonly nodeConfig?: NodeConfig | undefined;
   /**
    * True to copy every message, request and record as JSON would. This does not change the trace
    * hash.
@@ -72,6 +76,7 @@ interface OrderedEvents {
 export class Simulation implements World {
   /** Virtual time since the start, µs. */
   now = 0;
+  disturbedUntil = 0;
   tracer: Tracer | null = null;
   readonly initialConfig: InitialClusterConfig;
   readonly capacity: Capacity | undefined;
@@ -91,6 +96,8 @@ export class Simulation implements World {
   readonly ordered: OrderedEvents | null;
   private readonly queue: EventQueue<Task> | OrderedQueue;
   private readonly indexes: ReadonlyMap<string, number>;
+  /** A message or disk access that takes longer than this is a disturbance. */
+  private readonly delayUsMax: number;
   /**
    * The indexes of the machines that this fork still shares with its original. Each is copied
    * before it changes.
@@ -111,6 +118,7 @@ export class Simulation implements World {
     this.capacity = options.capacity;
     this.knobs = original?.knobs ?? { ...KNOBS, ...options.knobs };
     this.driver = driver;
+    this.delayUsMax = usOf(delayMsMax(initialConfig.config));
     this.wire = options.json ? JSON_WIRE : DIRECT_WIRE;
     this.indexes = original?.indexes ??
       new Map(membersOf(options).map((member, i) => [member.id, i]));
@@ -131,6 +139,7 @@ export class Simulation implements World {
         : { queue: original.ordered.queue.clone(), order: original.ordered.order.clone() };
       this.queue = this.ordered?.queue ?? original.queue.clone();
       this.now = original.now;
+      this.disturbedUntil = original.disturbedUntil;
       return;
     }
     this.ordered = options.order === undefined ? null : {
@@ -310,7 +319,12 @@ export class Simulation implements World {
     if (this.queue.size >= TASKS_MAX) {
       throw new Error(`Cannot schedule more than ${TASKS_MAX} tasks at once`);
     }
+    if (at - this.now > this.delayUsMax && isInFlight(task)) this.disturb(at);
     this.queue.push(at, task);
+  }
+
+  disturb(until = this.now): void {
+    this.disturbedUntil = Math.max(this.disturbedUntil, until);
   }
 
   // For drivers -----------------------------------------------------------------------------------
@@ -414,6 +428,9 @@ function machinesOf(
   return membersOf(options).map(({ id, zone }, i) => {
     const own = root.child(`node ${id}`);
     const drive = new SimulatedDisk(disk.load, disk.store, own.child("disk"));
-    return new Machine(i, id, zone, drive, own.child("network"), own.child("replica"), dice);
+    const network = own.child("network");
+    const machine = new Machine(i, id, zone, drive, network, own.child("replica"), dice);
+    machine.ownConfig = options.nodeConfig?.[id];
+    return machine;
   });
 }

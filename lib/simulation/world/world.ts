@@ -39,6 +39,8 @@ export interface World {
    * where it stands still while messages are in flight.
    */
   readonly clock: number;
+  /** The end of the last disturbance (`steady/calm.ts`), which may lie ahead; 0 if there was none. */
+  readonly disturbedUntil: number;
   /** True if this is an ordered run (`ordered_queue.ts`). */
   readonly isOrdered: boolean;
   readonly tracer: Tracer | null;
@@ -65,6 +67,8 @@ export interface World {
    */
   readonly isQuiet: boolean;
   schedule(at: number, task: Task): void;
+  /** Notes a disturbance that lasts until the given time, or has just ended. */
+  disturb(until?: number): void;
   /** Sets or moves the end of the `hold` with this number. */
   releaseAt(at: number, act: number): void;
   /**
@@ -126,6 +130,8 @@ export interface Suspicion {
   readonly peer: string;
   readonly cause: DownCause;
   readonly at: number;
+  /** The beginning of the calm in which one member has suspected another; absent otherwise. */
+  readonly calmSince?: number | undefined;
 }
 
 /** Records that a node has forwarded a request to another node, which is to coordinate it. */
@@ -277,6 +283,8 @@ interface MembershipOrdering {
 /** The part of `fault_driver.ts` that the other parts of the simulation use. */
 interface FaultControl {
   readonly isClosed: boolean;
+  /** The faults that have begun and not ended, by fault number. */
+  readonly active: ReadonlyMap<number, Fault>;
   readonly tally: FaultTally;
   readonly holds: Holds;
   /**

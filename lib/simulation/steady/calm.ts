@@ -1,0 +1,67 @@
+/**
+ * Tells since when a simulated cluster has been left in peace. A *disturbance* is the beginning or
+ * end of a fault, a process that starts or stops, or a message or disk access that is not prompt
+ * (`lib/health/time_bounds.ts`). So a fault disturbs for as long as its delayed messages travel.
+ */
+import { isInGroup } from "../../faults/fault_traits.ts";
+import type { Fault } from "../../faults/faults.ts";
+import { usOf } from "../../faults/link_rules.ts";
+import { meanDelayMsMax } from "../../health/time_bounds.ts";
+import { MESSAGE_LEGS, parseDistribution, parseLegs } from "../../random/latency.ts";
+import { ZoneLatency } from "../../random/zone_latency.ts";
+import type { Scenario } from "../scenario/scenario.ts";
+import { activeReplicasOf } from "../world/running.ts";
+import type { World } from "../world/world.ts";
+
+/**
+ * - `calm`: no fault is active, and every member runs.
+ * - `outage`: some members are dead or frozen, and there is no other fault.
+ * - `disturbed`: any other state.
+ */
+export type Weather = "calm" | "outage" | "disturbed";
+
+/** Returns the cluster's state, which has lasted since `world.disturbedUntil`. */
+export function weatherOf(world: World): Weather {
+  const active = [...world.faults.active.values()];
+  const isDisturbed = world.now < world.disturbedUntil || world.isOrdered || !world.orders.isIdle;
+  if (isDisturbed || !active.every(isOutage)) return "disturbed";
+  const members = activeReplicasOf(world.machines);
+  const hasDeadMember = world.machines.some(({ id, isUp }) =>
+    !isUp && members.some(({ membership }) => membership.isActive(id))
+  );
+  return active.length > 0 || hasDeadMember ? "outage" : "calm";
+}
+
+/** Returns when the present calm began, if both nodes count as members everywhere. */
+export function calmBetween(world: World, node: string, peer: string): number | undefined {
+  if (weatherOf(world) !== "calm") return undefined;
+  const areMembers = activeReplicasOf(world.machines)
+    .every(({ membership }) => membership.isActive(node) && membership.isActive(peer));
+  return areMembers ? world.disturbedUntil : undefined;
+}
+
+/**
+ * Returns how long the fault disturbs after its beginning and after its end, in µs. A node's
+ * deadlines are times of its clock, so setting the clock back makes them late by as much.
+ */
+export function aftermathUs(fault: Fault): number {
+  return isInGroup(fault, "clock") ? usOf(Math.abs(fault.byMs)) : 0;
+}
+
+function isOutage(fault: Fault): boolean {
+  return fault.kind === "pause" || (isInGroup(fault, "outage") && "downMs" in fault);
+}
+
+/** True if the scenario's messages and disk accesses are prompt on average, and never queue. */
+export function isPrompt({ config, network, disk, capacity }: Scenario): boolean {
+  if (capacity !== undefined || network.bytesPerSecond !== undefined) return false;
+  const near = parseLegs(network.latency);
+  const delaysMs = [
+    ...[near, near.far ?? near].flatMap((legs) =>
+      MESSAGE_LEGS.map((leg) => legs[leg].mean() + legs.remoteMs)
+    ),
+    ...new ZoneLatency(network.zones).all.map((latency) => latency.mean()),
+    ...[disk.load, disk.store].map((spec) => parseDistribution(spec).mean()),
+  ];
+  return Math.max(...delaysMs) <= meanDelayMsMax(config);
+}
