@@ -160,6 +160,8 @@ const REGRESSIONS = {
     "a node that crashes after taking a restore's era still compares its snapshot",
   removed_after_a_new_disk:
     "a node that is removed with a new disk is not taken for removed with its first one",
+  refill_told_by_a_removed_node:
+    "a new disk that first hears a removed node's old ring counts no earlier removal as missing",
   successor_damaged: "no doubt is due for a disk whose successor had the write",
   rewrite_fails: "a tree gets a cached record back although its first rewrite has failed",
   mark_left_behind: "a former owner drops the mark of a lost record after a slow read",

@@ -105,7 +105,10 @@ export class Recovery {
   }
 
   onRing(before: Ring, after: Ring): void {
-    const stage = this.cause === null ? "done" : this.knowsItsRanges ? "filling" : "untold";
+    // A refill may begin on the old ring of a former member. A member's answer then brings removals
+    // that were made up for long ago, and those must not count as missing disks.
+    const hasCaughtUp = this.knowsItsRanges && this.rollCall.isAnsweredByMember;
+    const stage = this.cause === null ? "done" : hasCaughtUp ? "filling" : "untold";
     this.holdings.onRing(before, after, stage);
     const { peers } = this.membership;
     this.rollCall.keepOnly(peers);

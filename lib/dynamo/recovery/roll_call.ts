@@ -40,6 +40,8 @@ export class RollCall {
   private readonly heard = new Set<NodeId>();
   /** True once a peer has answered this node's question about its disk, even a peer that left. */
   private hasAnyAnswer = false;
+  /** True once a peer has answered that was a member at the time, even if it has gone since. */
+  private hasAnyMembersAnswer = false;
 
   get state(): State["name"] {
     return this.current.name;
@@ -99,10 +101,15 @@ export class RollCall {
    */
   noteMember(peer: NodeId): void {
     this.heard.add(peer);
+    this.hasAnyMembersAnswer = true;
   }
 
   get isAnswered(): boolean {
     return this.hasAnyAnswer;
+  }
+
+  get isAnsweredByMember(): boolean {
+    return this.hasAnyMembersAnswer;
   }
 
   hasHeard(peer: NodeId): boolean {
