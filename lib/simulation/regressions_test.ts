@@ -162,6 +162,7 @@ const REGRESSIONS = {
     "a node that is removed with a new disk is not taken for removed with its first one",
   refill_told_by_a_removed_node:
     "a new disk that first hears a removed node's old ring counts no earlier removal as missing",
+  move_lost_with_its_writer: "a move that only a lost disk knew does not make a safe stop unsafe",
   successor_damaged: "no doubt is due for a disk whose successor had the write",
   rewrite_fails: "a tree gets a cached record back although its first rewrite has failed",
   mark_left_behind: "a former owner drops the mark of a lost record after a slow read",

@@ -12,6 +12,7 @@
  * passes, unless it is a false doubt.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
+import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
@@ -71,9 +72,11 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
       .filter(({ node, how }) => how !== "restored" && running.includes(node))
       .map(({ node }) => node);
     if (incomplete.length === 0) return [];
-    const left = steadyOwners(key, at, at, evidence)
-      .filter((id) => id !== safeToStop && running.includes(id) && !incomplete.includes(id));
-    if (!isHealthy && left.length >= Math.max(r, w)) return [];
+    const isLeft = (id: NodeId): boolean =>
+      id !== safeToStop && running.includes(id) && !incomplete.includes(id);
+    const left = steadyOwners(key, at, at, evidence).filter(isLeft);
+    const leftWithoutMove = ownersBeforeLostMove(key, at, evidence).filter(isLeft);
+    if (!isHealthy && Math.max(left.length, leftWithoutMove.length) >= Math.max(r, w)) return [];
     const message = `${claim}, but ${incomplete[0]} had not got its data of ${key} back`;
     // A wrong "safe to stop" can have two causes. The members may have counted an owner that is
     // gone, if one more owner would explain the verdict. Or they counted the node with the
@@ -85,6 +88,20 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
       : [{ message, key, ...unfilled }];
   });
   return [...lost, ...lacking].map((finding) => ({ at, nodes: running, ...finding }));
+}
+
+/**
+ * Returns the key's earlier owners if its last move before `at` may be lost, and otherwise nobody.
+ * A move is lost if its register writer loses its disk before another node hears of the move. The
+ * log of registers still shows the new owners, but the earlier ones rightly go on serving. A
+ * forgotten change without a new owner is left to the budget (holes 8 and 9).
+ */
+function ownersBeforeLostMove(key: string, at: number, evidence: Evidence): readonly NodeId[] {
+  const { news, nodes, record: { registers } } = evidence;
+  const move = registers.changesAfter(positionOf(key), 0).findLast((each) => each.at <= at);
+  if (move?.receiver === undefined || news.nextTimeOf("swap", move.node, move.at) > at) return [];
+  const fact = news.membershipFact([move]);
+  return nodes.some((id) => fact.isKnownTo(id, at)) ? [] : move.before;
 }
 
 /**
