@@ -163,6 +163,8 @@ const REGRESSIONS = {
   refill_told_by_a_removed_node:
     "a new disk that first hears a removed node's old ring counts no earlier removal as missing",
   move_lost_with_its_writer: "a move that only a lost disk knew does not make a safe stop unsafe",
+  short_context_of_an_abandoned_run:
+    "a shortened context from before a restore may bring a replaced value back",
   successor_damaged: "no doubt is due for a disk whose successor had the write",
   rewrite_fails: "a tree gets a cached record back although its first rewrite has failed",
   mark_left_behind: "a former owner drops the mark of a lost record after a slow read",

@@ -175,9 +175,23 @@ function wrongValues(
   const replaced = causality.pastOf(seen);
   // If the key was reaped between the snapshots, an early snapshot may have the old value while no
   // later snapshot has the tombstone. The value may then return.
-  const wasReaped = record.copies.reapings.get(key)
-    ?.some((each) => each.at >= first && each.at <= last);
-  const ended = causality.pastOf(wasReaped ? [] : promised.map(({ id }) => id));
+  const reapings = (record.copies.reapings.get(key) ?? []).filter((each) => each.at >= first);
+  const wasReaped = reapings.some((each) => each.at <= last);
+  // A context that was read after a reaping of the abandoned run has a shortened clock too. A write
+  // with that context replaces a snapshot's version, but not the older values that the version had
+  // replaced. Those may then return from an earlier snapshot.
+  const hasShortContext = (write: Operation): boolean => {
+    if (write.outcome === "failed" || endOfEffects(write) <= at || write.contextFrom <= 0) {
+      return false;
+    }
+    const { startedAt, endedAt } = history.get(write.contextFrom);
+    return startedAt < at && reapings.some((each) => each.at <= endedAt);
+  };
+  const erased = causality.pastOf(
+    [...puts, ...deletes].filter(hasShortContext).map(({ id }) => id),
+  );
+  const lasting = wasReaped ? [] : promised.filter(({ id }) => !erased.has(id));
+  const ended = causality.pastOf(lasting.map(({ id }) => id));
   const finding = (write: Operation, what: string): Finding => (
     { message: `${labelOf(write)} ${what} ${where}`, key, operations: [write.id] }
   );
