@@ -8,7 +8,7 @@ import { divergentKeys, hintsHeld, keysToRead, longPasts, tombstonesLeft } from 
 import type { Scenario } from "./scenario/scenario.ts";
 import { mustReap, stuckWork, unsettled } from "./unfinished.ts";
 import type { PlannedOperation } from "./workload/clients.ts";
-import { switchOffStranded } from "./world/membership_orders.ts";
+import { cancelEmptyRestore, switchOffStranded } from "./world/membership_orders.ts";
 import type { World } from "./world/world.ts";
 
 export class LivenessRounds {
@@ -36,6 +36,7 @@ export class LivenessRounds {
     this.count++;
     this.workAtStart = world.machines.map(({ replica }) => replica?.workUnderWay ?? []);
     switchOffStranded(world);
+    cancelEmptyRestore(world);
     // Every disk that will ever return is back by now, so the operator accepts the remaining
     // losses.
     acceptLoss(world);

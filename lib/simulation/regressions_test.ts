@@ -165,6 +165,7 @@ const REGRESSIONS = {
   move_lost_with_its_writer: "a move that only a lost disk knew does not make a safe stop unsafe",
   short_context_of_an_abandoned_run:
     "a shortened context from before a restore may bring a replaced value back",
+  restore_without_a_member: "an operator cancels a restore for which no member has a snapshot",
   successor_damaged: "no doubt is due for a disk whose successor had the write",
   rewrite_fails: "a tree gets a cached record back although its first rewrite has failed",
   mark_left_behind: "a former owner drops the mark of a lost record after a slow read",
@@ -205,6 +206,7 @@ const REGRESSIONS = {
  * unproven instead of ok.
  */
 const UNPROVEN = [
+  "restore_without_a_member",
   "mark_left_behind",
   "full_sole_survivor",
   "leave_heard_late_beside_a_refill",

@@ -10,6 +10,7 @@ import { meanDelayMsMax } from "../../health/time_bounds.ts";
 import { MESSAGE_LEGS, parseDistribution, parseLegs } from "../../random/latency.ts";
 import { ZoneLatency } from "../../random/zone_latency.ts";
 import type { Scenario } from "../scenario/scenario.ts";
+import { inEmptyRestore } from "../world/membership_orders.ts";
 import { activeReplicasOf } from "../world/running.ts";
 import type { World } from "../world/world.ts";
 
@@ -25,6 +26,8 @@ export function weatherOf(world: World): Weather {
   const active = [...world.faults.active.values()];
   const isDisturbed = world.now < world.disturbedUntil || world.isOrdered || !world.orders.isIdle;
   if (isDisturbed || !active.every(isOutage)) return "disturbed";
+  // A restore that cannot end is a fault that lasts until the operator cancels the restore.
+  if (inEmptyRestore(world).length > 0) return "disturbed";
   const members = activeReplicasOf(world.machines);
   const hasDeadMember = world.machines.some(({ id, isUp }) =>
     !isUp && members.some(({ membership }) => membership.isActive(id))

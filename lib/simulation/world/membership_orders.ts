@@ -353,6 +353,33 @@ export function switchOffStranded(world: World): void {
   for (const { index } of stranded) world.processes.destroy(world.machine(index));
 }
 
+/**
+ * Returns the nodes that wait for a restore for which no member has a snapshot. Empty disks wait
+ * for a member that serves, so such a restore never ends. For example, only n1 has a snapshot, and
+ * n1 had left the cluster before it was taken.
+ */
+export function inEmptyRestore(world: World): Machine[] {
+  const snapshots = world.driver.witness?.snapshots ?? [];
+  const hasSnapshot = snapshots.some(({ fault: { node }, disk }) => {
+    const machine = world.machine(world.indexOf(node));
+    const isInPlace = disk.state !== null && disk.dataId === machine.disk.dataId;
+    return isInPlace && !machine.isGone && !isFormerMember(world, node);
+  });
+  if (snapshots.length === 0 || hasSnapshot) return [];
+  return runningOf(world.machines).filter(({ replica }) => replica.restoring !== null);
+}
+
+/** Restarts the nodes of {@link inEmptyRestore} without `--restored`, as the manual advises. */
+export function cancelEmptyRestore(world: World): void {
+  for (const { index } of inEmptyRestore(world)) {
+    world.unshare();
+    const machine = world.machine(index);
+    machine.restored = undefined;
+    world.processes.stop(machine, 0);
+    world.processes.start(machine);
+  }
+}
+
 /** True if the newest entry that any running node has for this node says that it was removed. */
 export function isKnownAsRemoved(world: World, id: NodeId): boolean {
   return latestStatus(world, id) === "removed";
