@@ -6,6 +6,7 @@
  * The run's operations are converted to a script, so that omitting one does not change the times
  * of the others.
  */
+import { mayDestroy } from "../../faults/fault_traits.ts";
 import type { Fault } from "../../faults/faults.ts";
 import { withScript } from "./script.ts";
 import { Run, type RunOptions, type RunResult } from "../run.ts";
@@ -94,6 +95,10 @@ class Search {
    */
   accepts(scenario: Scenario): boolean {
     if (this.isOver) return false;
+    // A restore of only some nodes never ends, which fails many checkers for a reason of its own.
+    const isSplit = this.found !== null && hasPartialRestore(scenario) &&
+      !hasPartialRestore(this.best);
+    if (isSplit) return false;
     this.tries++;
     const result = resultOf(scenario, this.options);
     this.steps += result?.events ?? STEPS_MAX;
@@ -114,6 +119,17 @@ class Search {
       return false;
     }
   }
+}
+
+/** True if some founder keeps its disk at the first restore with some name. */
+function hasPartialRestore({ faults, nodes }: Scenario): boolean {
+  const named = faults.filter((each) => each.kind === "restore")
+    .filter(({ name }) => name !== undefined);
+  return [...Map.groupBy(named, ({ name }) => name).values()].some((restores) => {
+    const atMs = Math.min(...restores.map((each) => each.atMs));
+    const hit = faults.filter((each) => each.atMs === atMs && mayDestroy(each));
+    return nodes.some(({ id }) => !hit.some((each) => "node" in each && each.node === id));
+  });
 }
 
 function resultOf(scenario: Scenario, options: ShrinkOptions): RunResult | null {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { mutantNamed } from "../mutants/mutants.ts";
+import { alterReplica } from "../mutants/patches.ts";
 import { diagramOf, renderText } from "../report/diagram.ts";
 import { renderSvg } from "../report/diagram_svg.ts";
 import { TraceMemory } from "../report/trace.ts";
@@ -28,6 +29,26 @@ Deno.test("a failing run shrinks to a few operations that fail the same way, als
   assert.equal(again.traceHash, shrunk.result.traceHash);
   assert.ok(again.violations.some((violation) => violation.checker === mutant.caughtBy));
   assert.ok(runScenario(reread).ok, "without the mutant it passes");
+});
+
+Deno.test("shrinking never leaves a restore to only some of the nodes", () => {
+  const restore = { kind: "restore", atMs: 100, agoMs: 50, downMs: 1_000, name: "night" };
+  const scenario = parseScenario({
+    nodes: 2,
+    workload: { operations: 2 },
+    faults: [{ ...restore, node: "n1" }, { ...restore, node: "n2" }],
+    durationMs: 2_000,
+    endWhenIdle: false,
+    convergeWithinMs: 5_000,
+  });
+  const neverEnds = () => ({
+    hook: alterReplica(({ parts }) => {
+      parts.recoveryDriver.restore["advance"] = () => {};
+    }),
+  });
+  const options = { checker: "convergence", triesMax: 8, run: neverEnds };
+  const { nodes, faults } = shrink(scenario, options).scenario;
+  assert.equal(faults.length, nodes.length);
 });
 
 Deno.test("a scenario that does not fail cannot be shrunk", () => {
