@@ -54,6 +54,9 @@ export const alwaysWriteable: Checker = {
     const isExcused = scenario.faults.some(({ kind }) =>
       FAULTS[kind].checks.writeable === "excused"
     );
+    // With these knobs lowered, a node refuses writes under a load that a real node would take.
+    const { forwardsMax, changesPerKeyMax } = scenario.knobs ?? {};
+    if ((forwardsMax ?? changesPerKeyMax) !== undefined) return { examined: 0, findings: [] };
     const knowsReach = !isExcused && isFast(scenario);
     const findings: Finding[] = [];
     const isRightlyRefused = rightRefusals(evidence);
@@ -86,12 +89,9 @@ function isInCalm(put: Operation, { scenario: { config }, watch }: Evidence): bo
   return calm.members.includes(node) && calm.members.length >= Math.max(w, pw);
 }
 
-/**
- * True if messages, nodes and disks are fast, and there is room for hints and for waiting writes.
- */
-function isFast({ config, network, disk, capacity, knobs }: Scenario): boolean {
+/** True if messages, nodes and disks are fast, and there is room for hints. */
+function isFast({ config, network, disk, capacity }: Scenario): boolean {
   if (capacity !== undefined) return false;
-  if (knobs?.forwardsMax !== undefined || knobs?.changesPerKeyMax !== undefined) return false;
   if (network.bytesPerSecond !== undefined) return false;
   const legs = parseLegs(network.latency);
   const { far = legs } = legs;

@@ -36,7 +36,10 @@ interface Judged {
   readonly findings: readonly string[];
 }
 
-/** A period in which all members ran, knew of each other, and had no range to move or refill. */
+/**
+ * A period in which all members ran and knew of each other, and no range was to be moved or refilled,
+ * and no record was damaged.
+ */
 interface Calm {
   readonly from: number;
   readonly to: number;
@@ -114,7 +117,8 @@ export class SteadyWatch {
       this.surveyAt = now;
       return this.follow([moves], now);
     }
-    if (hasSpread) this.noteCalm(world, lastLookAt);
+    const isWhole = world.machines.every(({ disk }) => !disk.hasDamage);
+    if (hasSpread && isWhole) this.noteCalm(world, lastLookAt);
     const isOverdue = this.batches.some((batch) => batch.open.length > 0 && now >= dueAt(batch));
     if (isOverdue || now >= this.surveyAt) this.survey(world, progress);
   }

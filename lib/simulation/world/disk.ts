@@ -114,6 +114,10 @@ export class SimulatedDisk {
     return this.damaged.isReadable(key) ? this.records.get(key) : null;
   }
 
+  get hasDamage(): boolean {
+    return this.damaged.size > 0;
+  }
+
   /** True if the key's record is damaged, even if it can still be read from the cache. */
   isDamaged(key: string): boolean {
     return !this.damaged.isReadable(key) || this.damaged.isCached(key);
