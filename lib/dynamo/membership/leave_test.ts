@@ -54,7 +54,7 @@ for (const durability of ["commit", "buffered"]) {
         siblings: SIBLINGS,
         purpose: "replicate",
         hintFor: FIRST,
-        buffered: durability === "buffered",
+        ...durability === "buffered" && { buffered: true },
       },
     });
     const load = bench.take("load").at(-1)?.id ?? 0;
