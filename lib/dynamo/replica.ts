@@ -48,7 +48,7 @@ const OWN_WORK: ReadonlySet<Due["kind"]> = new Set<Due["kind"]>([
   "scrub",
   "reap",
 ]);
-const REST_MS = 1_000;
+export const REST_MS = 1_000;
 
 export class Replica {
   readonly initialConfig: InitialClusterConfig;

@@ -81,7 +81,7 @@ export class FaultDriver {
   begin(world: World, fault: Fault): void {
     if (this.closed) return;
     world.unshare();
-    world.disturb(world.now + aftermathUs(fault));
+    world.disturb(world.now + aftermathUs(fault, world.knobs));
     const faultNumber = this.tally.begin(fault.kind);
     world.tracer?.acted?.(world.now, describeFault(fault), fault);
     if (isLinkFault(fault)) {
@@ -130,7 +130,7 @@ export class FaultDriver {
     const fault = this.faults.get(faultNumber);
     if (fault === undefined) return;
     this.faults.delete(faultNumber);
-    world.disturb(world.now + aftermathUs(fault));
+    world.disturb(world.now + aftermathUs(fault, world.knobs));
     if (isLinkFault(fault)) {
       world.router.liftRule(faultNumber);
       world.tracer?.acted?.(world.now, `${fault.kind} ends`, fault);

@@ -3,6 +3,8 @@
  * end of a fault, a process that starts or stops, or a message or disk access that is not prompt
  * (`lib/health/time_bounds.ts`). So a fault disturbs for as long as its delayed messages travel.
  */
+import { REST_MS } from "../../dynamo/replica.ts";
+import type { Knobs } from "../../dynamo/types/knobs.ts";
 import { isInGroup } from "../../faults/fault_traits.ts";
 import type { Fault } from "../../faults/faults.ts";
 import { usOf } from "../../faults/link_rules.ts";
@@ -20,6 +22,12 @@ import type { World } from "../world/world.ts";
  * - `disturbed`: any other state.
  */
 export type Weather = "calm" | "outage" | "disturbed";
+
+/**
+ * In a restore of all nodes, the nodes agree within this many ticks of their recovery after the last
+ * has started. Each then resumes its gossip within `REST_MS`, and is silent until it does.
+ */
+const RESTORE_TICKS = 4;
 
 /** Returns the cluster's state, which has lasted since `world.disturbedUntil`. */
 export function weatherOf(world: World): Weather {
@@ -43,12 +51,12 @@ export function calmBetween(world: World, node: string, peer: string): number | 
   return areMembers ? world.disturbedUntil : undefined;
 }
 
-/**
- * Returns how long the fault disturbs after its beginning and after its end, in µs. A node's
- * deadlines are times of its clock, so setting the clock back makes them late by as much.
- */
-export function aftermathUs(fault: Fault): number {
-  return isInGroup(fault, "clock") ? usOf(Math.abs(fault.byMs)) : 0;
+/** Returns how long the fault disturbs after its beginning and after its end, in µs. */
+export function aftermathUs(fault: Fault, { recoveryTickMs }: Knobs): number {
+  // A node's deadlines are times of its clock, so setting the clock back makes them late by as much.
+  if (isInGroup(fault, "clock")) return usOf(Math.abs(fault.byMs));
+  const isRestoreOfAll = fault.kind === "restore" && fault.name !== undefined;
+  return isRestoreOfAll ? usOf(RESTORE_TICKS * recoveryTickMs + REST_MS) : 0;
 }
 
 function isOutage(fault: Fault): boolean {
