@@ -117,6 +117,11 @@ export function moveMs(config: ClusterConfig, size: NodeSize): number {
   return 2 * spreadMs(config) + errands * config.patienceMs;
 }
 
+/** Returns the time within which a node's peers store that its disk has taken further writes. */
+export function witnessingMs(config: ClusterConfig, knobs: Knobs = KNOBS): number {
+  return spreadMs(config) + knobs.livesSavedEveryMs;
+}
+
 /** Returns the time within which every running member believes that a dead node is down. */
 export function detectionMs(config: ClusterConfig): number {
   return spreadMs(config) + silenceIntervalsMax(config.phiThreshold) * roundMs(config);

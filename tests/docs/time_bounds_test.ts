@@ -16,6 +16,7 @@ Deno.test("times under load: the examples are the bounds for the default setting
     bounds.handoffMs(config, 100),
     bounds.reapingMs(config, size) - config.tombstoneGraceMs,
     bounds.moveMs(config, size),
+    bounds.witnessingMs(config),
   ].map((ms) => `${Math.ceil(ms / 60_000)} min`);
   assert.deepEqual(
     section?.match(/\d+ (min|s)(?= +\|$)/gm),

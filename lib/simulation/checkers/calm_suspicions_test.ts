@@ -44,6 +44,17 @@ Deno.test("calm suspicions: nothing is examined while messages take longer than 
   assert.deepEqual([found, examined], [0, 0]);
 });
 
+Deno.test("calm suspicions: a node that gossips far less often than the others is not suspected", () => {
+  const quick = Array.from({ length: 9 }, (_, i) => [`n${i + 2}`, { gossipIntervalMs: 50 }]);
+  const { suspicions } = judged({
+    nodes: 10,
+    config: { gossipIntervalMs: 5_000 },
+    nodeConfig: Object.fromEntries(quick),
+    durationMs: 12_000,
+  });
+  assert.equal(suspicions, 0);
+});
+
 Deno.test("calm suspicions: nodes that gossip ten times as often as the others suspect nobody", () => {
   const quick = { gossipIntervalMs: 100 };
   const { suspicions, examined } = judged({

@@ -18,6 +18,9 @@ export const UNDER_LOAD: readonly Checker[] = [
   checkerOf("reaping-in-time", "under load, tombstones are removed in time", ["reaping"]),
   checkerOf("handoff-in-time", "under load, hints and stand-ins' copies go in time", ["handoff"]),
   checkerOf("moves-in-time", "under load, transfers and refills end in time", ["move"]),
+  checkerOf("witnessed-in-time", "peers store in time how far a node's disk has got", [
+    "witnessing",
+  ]),
   checkerOf("outages-noticed", "a dead or frozen node is believed down in time", ["outage"]),
   checkerOf("steady-state", "the state of a node does not grow with the time", ["state"]),
 ];

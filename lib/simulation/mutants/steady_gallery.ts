@@ -118,6 +118,26 @@ export const STEADY_MUTANTS: readonly Mutant[] = [
       }),
   },
   {
+    name: "counts-never-saved",
+    about: "a node saves its peers' counts of writes only together with other changes",
+    story:
+      "after an upgrade has restarted all nodes, one of them could start on last month's backup, " +
+      "and no peer would notice",
+    caughtBy: "witnessed-in-time",
+    seeds: 1,
+    scenario: (seed) =>
+      parseScenario({
+        seed,
+        nodes: 3,
+        config: { gossipIntervalMs: 1_000 },
+        workload: { rate: 1, operations: 100 },
+      }),
+    createHook: () =>
+      alterReplica(({ parts: { gossipDriver } }) => {
+        gossipDriver["saveLives"] = () => {};
+      }),
+  },
+  {
     name: "outage-counts-as-gap",
     about: "the failure detector takes a partition for a usual gap between heartbeats",
     story: "this project had the bug. After a long partition, a node believed for minutes that a " +

@@ -70,6 +70,11 @@ function drawEpisode(random: SeededRandom, life: Life, atMs: number): Fault[] {
   });
   const [first] = faults;
   if (first === undefined || FAULTS[first.kind].group === "membership") return faults;
+  // When all nodes restart, only their disks can remember what the backup lacks.
+  const others = first.kind === "restore" && chance(random, 0.4) && kinds.includes("crash")
+    ? nodes.filter((id) => id !== first.node)
+    : [];
+  faults.push(...others.map((node): Fault => ({ kind: "crash", atMs, node, downMs: 0 })));
   const sequels = drawSequels(random.child("sequels"), first, nodes);
   return [...faults, ...sequels.filter(({ kind }) => kinds.includes(kind))];
 }

@@ -21,8 +21,8 @@ const FLOORS: Record<string, [other: number, steady: number]> = {
   "quorum-reads": [75, 10],
   "ownership": [100, 100],
   "deleted-stays-deleted": [75, 75],
-  "tombstones-go": [20, 90],
-  "reaped-when-due": [25, 90],
+  "tombstones-go": [20, 65],
+  "reaped-when-due": [25, 65],
   "bounds": [100, 100],
   "unique-dots": [90, 100],
   "honest-replies": [100, 100],
@@ -47,6 +47,7 @@ const FLOORS: Record<string, [other: number, steady: number]> = {
   "reaping-in-time": [0, 50],
   "handoff-in-time": [0, 15],
   "moves-in-time": [0, 20],
+  "witnessed-in-time": [0, 90],
   "outages-noticed": [0, 25],
   "steady-state": [0, 90],
 };

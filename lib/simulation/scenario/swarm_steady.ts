@@ -36,6 +36,11 @@ const BUSY_RATE = { min: 20, max: 30 };
 const BUSY_STORES = ["mix(0.9*2+0.1*80)", "mix(0.95*exp(0.5)+0.05*uniform(60,120))"];
 /** Disks and links with slow tails, which stay within what the bounds under load allow. */
 const STORES = ["mix(0.995*1+0.005*uniform(20,120))", "mix(0.9*2+0.1*80)", "uniform(0.5,5)"];
+/**
+ * The grace times of tombstones. The last is a real node's, under which nothing is reaped: each era
+ * of reaping saves the membership, and so would hide a save that is missing.
+ */
+const GRACE_MS = [20_000, 20_000, 60_000, 60_000, 180_000, 86_400_000];
 const LOADS = ["0.05", "mix(0.99*0.1+0.01*uniform(5,60))"];
 const LINKS = [
   "all=uniform(0.2,1)",
@@ -98,7 +103,7 @@ function drawConfig(random: SeededRandom): Partial<ClusterConfig> {
     sloppy: chance(random, 0.75),
     adaptiveGossip: chance(random, 0.15),
     coordinator: pick(random, CONFIG_CHOICES.coordinator),
-    tombstoneGraceMs: pick(random, [20_000, 60_000, 180_000]),
+    tombstoneGraceMs: pick(random, GRACE_MS),
     hintTtlMs: pick(random, [10_000, 60_000]),
     scrubIntervalMs: pick(random, [250, 500]),
     reapIntervalMs: pick(random, [2_000, 5_000, 10_000]),

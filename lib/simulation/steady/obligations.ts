@@ -19,7 +19,7 @@ import { activeReplicasOf } from "../world/running.ts";
 import type { World } from "../world/world.ts";
 
 /** A kind of background work that has a time limit. */
-export type Duty = "outage" | "move" | "comparison" | DiskDuty;
+export type Duty = "outage" | "move" | "comparison" | "witnessing" | DiskDuty;
 /** The duties whose obligations can be read off the disks. */
 type DiskDuty = "repair" | "scrub" | "reaping" | "handoff";
 
@@ -73,16 +73,17 @@ export function upkeepLeft(world: World): Obligations[] {
     reaping: bounds.reapingMs(config, size, knobs, missed) + clockSpreadMs(world) +
       (found.handoff.length > 0 ? handoffMs : 0),
     handoff: handoffMs,
+    witnessing: bounds.witnessingMs(config, knobs),
   };
-  const open = { ...found, comparison: comparisonsDue(world) };
+  const open = { ...found, comparison: comparisonsDue(world), witnessing: countsUnsaved(world) };
   return dutiesOn(world, config)
     .map((duty) => ({ duty, open: open[duty], withinMs: withinMs[duty] }));
 }
 
 /** Returns the duties that the settings turn on, and that the cluster's state does not suspend. */
-function dutiesOn(world: World, config: ClusterConfig): (DiskDuty | "comparison")[] {
-  const handoff = config.hintedHandoff ? ["handoff"] as const : [];
-  if (config.antiEntropyIntervalMs === 0) return [...handoff];
+function dutiesOn(world: World, config: ClusterConfig): Exclude<Duty, "outage" | "move">[] {
+  const withoutTrees = ["witnessing", ...config.hintedHandoff ? ["handoff"] as const : []] as const;
+  if (config.antiEntropyIntervalMs === 0) return [...withoutTrees];
   // Nothing is reaped while a range is lost or in doubt (hole 3). The checker `honest-health`
   // judges whether the nodes are right to say so.
   const hasLoss = activeReplicasOf(world.machines).some(({ recovery }) =>
@@ -90,7 +91,7 @@ function dutiesOn(world: World, config: ClusterConfig): (DiskDuty | "comparison"
   );
   const canReap = config.reapIntervalMs > 0 && !hasLoss && (config.hintedHandoff || !config.sloppy);
   return [
-    ...handoff,
+    ...withoutTrees,
     "repair",
     "comparison",
     ...config.scrubIntervalMs > 0 ? ["scrub"] as const : [],
@@ -167,6 +168,21 @@ function comparisonsDue(world: World): string[] {
       return `${replica.self} has finished no comparison with ${peer}${since}`;
     });
   });
+}
+
+/**
+ * Lists the counts of peers' writes that are out of date on the members' disks. After a restart of
+ * all nodes, only these counts can expose a backup (rule 3 of the fault budget).
+ */
+function countsUnsaved(world: World): string[] {
+  return activeReplicasOf(world.machines).flatMap(({ self, membership }) =>
+    (world.machine(world.indexOf(self)).disk.document?.peers ?? []).flatMap(({ id, writes }) => {
+      const present = world.machine(world.indexOf(id)).replica?.life.writes ?? 0;
+      return membership.isActive(id) && writes < present
+        ? [`the disk of ${self} knows of only ${writes} writes on that of ${id}`]
+        : [];
+    })
+  );
 }
 
 function coOwnersOf({ self, ring }: Replica): string[] {
