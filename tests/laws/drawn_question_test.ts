@@ -21,8 +21,9 @@ const NOT_DRAWN = [
   // The file readers remove these fields before a scenario is parsed.
   "scenario.workload.ycsb",
   "scenario.network.zonesAre",
-  // A question may not have stored keys.
+  // A question may not have stored keys, or settings of single nodes.
   "scenario.stored",
+  "scenario.nodeConfig",
   // The parser knows these fields only in order to reject them.
   ...FAULT_KINDS.filter((kind) => !mayRecur({ kind }))
     .map((kind) => `scenario.faults(${kind}).everyMs`),

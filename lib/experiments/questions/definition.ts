@@ -125,6 +125,10 @@ function read(input: unknown): Definition {
       if ("stored" in given) {
         throw new ScenarioError("stored", "left out; use workload.preload instead", given.stored);
       }
+      // The estimates of a question's cost, and its warnings, read only `config`.
+      if ("nodeConfig" in given) {
+        throw new ScenarioError("nodeConfig", "left out of a question", given.nodeConfig);
+      }
       return parseScenario({ ...given, seed });
     } catch (error) {
       if (!(error instanceof ScenarioError || error instanceof ConfigError)) throw error;
