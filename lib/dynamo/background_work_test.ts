@@ -19,18 +19,35 @@ const SIBLINGS: Siblings = [
   { value: "eA==", contentType: "", dot: ["a", 1], clock: [], stampUs: 0 },
 ];
 
-Deno.test("background: while clients need the disk, no trees are compared and nothing is scrubbed", () => {
-  const seen = (isBusy: boolean) => {
-    const config = { antiEntropyIntervalMs: 1_000, scrubIntervalMs: 1_000 };
-    const harness = new ReplicaHarness(FIRST, { ...QUIET, ...config });
-    harness.step({ kind: "start" });
-    const [scan] = harness.take("scan");
-    harness.step({ kind: "scanned", id: scan?.id ?? 0, records: [], next: null });
-    if (isBusy) harness.keepDiskBusy();
-    for (let ms = 0; ms < 5_000; ms += 500) harness.pass(500);
-    return [harness.calls("tree.roots").length > 0, harness.take("scan").length > 0];
-  };
-  assert.deepEqual([seen(false), seen(true)], [[true, true], [false, false]]);
+/**
+ * Counts the comparisons and the scans that a node begins in 12 seconds. Each ends at once: the
+ * peer's roots are equal, and the disk has no records.
+ */
+function workIn12Seconds(config: object, isBusy: boolean): [comparisons: number, scans: number] {
+  const harness = new ReplicaHarness(FIRST, { ...QUIET, ...config });
+  const finishScans = () =>
+    harness.take("scan").map(({ id }) =>
+      harness.step({ kind: "scanned", id, records: [], next: null })
+    ).length;
+  harness.step({ kind: "start" });
+  finishScans();
+  if (isBusy) harness.keepDiskBusy();
+  let [comparisons, scans] = [0, 0];
+  for (let second = 0; second < 12; second++) {
+    harness.pass(1_000);
+    for (const { id } of harness.calls("tree.roots")) {
+      harness.step({ kind: "reply", id, reply: { status: "roots", differing: [], unknown: [] } });
+      comparisons++;
+    }
+    scans += finishScans();
+  }
+  return [comparisons, scans];
+}
+
+Deno.test("background: while clients need the disk, comparisons and the scrub take one turn in four", () => {
+  const config = { antiEntropyIntervalMs: 1_000, scrubIntervalMs: 1_000 };
+  assert.deepEqual(workIn12Seconds(config, false), [12, 12]);
+  assert.deepEqual(workIn12Seconds(config, true), [3, 3]);
 });
 
 Deno.test("background: slow commits keep the disk busy as slow reads do", () => {
@@ -53,14 +70,9 @@ Deno.test("background: slow commits keep the disk busy as slow reads do", () => 
   }
 });
 
-Deno.test("background: while clients need the disk, no tombstones are looked for", () => {
-  for (const isBusy of [false, true]) {
-    const harness = new ReplicaHarness(FIRST, { ...QUIET, reapIntervalMs: 1_000 });
-    harness.step({ kind: "start" });
-    if (isBusy) harness.keepDiskBusy();
-    for (let ms = 0; ms < 5_000; ms += 500) harness.pass(500);
-    assert.equal(harness.take("scan").length > 0, !isBusy);
-  }
+Deno.test("background: while clients need the disk, the search for tombstones takes one turn in four", () => {
+  assert.deepEqual(workIn12Seconds({ reapIntervalMs: 1_000 }, false), [0, 12]);
+  assert.deepEqual(workIn12Seconds({ reapIntervalMs: 1_000 }, true), [0, 3]);
 });
 
 Deno.test("background: while clients need the disk, a node takes over one range at a time", () => {
