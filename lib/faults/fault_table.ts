@@ -228,6 +228,15 @@ export const FAULTS = {
     drawn: { scattered: "churn", ownCode: "never" },
     checks: { writeable: "excused", excusesSilence: true, excusesSlowRefill: true },
   },
+  "revert": {
+    about: "a node's machine goes back to a snapshot, with its memory",
+    group: "other",
+    destroys: true,
+    symptom: null,
+    simulatorOnly: "a process cannot be put back to an earlier state of its memory",
+    drawn: { scattered: "on-request", ownCode: "never" },
+    checks: { writeable: "excused", excusesSilence: true, excusesSlowRefill: true },
+  },
   "disk-slow": {
     about: "loads and stores take a multiple of their time",
     group: "health",

@@ -27,7 +27,7 @@ export function isMembershipFault(
   return isInGroup(fault, "membership") && fault.kind !== "accept-loss";
 }
 
-const BACKUP_KINDS: Readonly<Record<BackupFault["kind"], true>> = { restore: true };
+const BACKUP_KINDS: Readonly<Record<BackupFault["kind"], true>> = { restore: true, revert: true };
 
 export function needsBackup(kind: string): kind is BackupFault["kind"] {
   return Object.hasOwn(BACKUP_KINDS, kind);

@@ -140,6 +140,11 @@ export type MachineFault =
     readonly downMs: number;
   }
   /**
+   * The node's virtual machine is put back to a snapshot from `agoMs` earlier, with its memory and
+   * its clock. The process does not start anew, but continues from the snapshot.
+   */
+  | TimedFault & { readonly kind: "revert"; readonly node: string; readonly agoMs: number }
+  /**
    * The node is restarted on an empty directory. When the fault ends, it is restarted on its own
    * disk again.
    */

@@ -95,6 +95,8 @@ function readBody(
       const name = fields.has("name") && { name: fields.text("name", NAME_PATTERN, NAME_RULE) };
       return { kind, atMs, ...node(), agoMs: fields.number("agoMs", 0, atMs), ...down(), ...name };
     }
+    case "revert":
+      return { kind, atMs, ...node(), agoMs: fields.number("agoMs", 0, atMs) };
     case "kill":
       return { kind, atMs, ...node(), ...down(), torn: fields.probability("torn", 0) };
     case "hold":

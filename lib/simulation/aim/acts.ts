@@ -148,8 +148,9 @@ export function faultsAt(
   }
   if (disruption === "join") return [{ kind: disruption, atMs, node }];
   if (needsBackup(disruption)) {
-    const downMs = pick(random, [0, 20, 300]);
-    return [{ kind: disruption, atMs: (atUs + forUs) / US_PER_MS, node, agoMs: forMs, downMs }];
+    const back = { atMs: (atUs + forUs) / US_PER_MS, node, agoMs: forMs };
+    if (disruption === "revert") return [{ kind: disruption, ...back }];
+    return [{ kind: disruption, ...back, downMs: pick(random, [0, 20, 300]) }];
   }
   const spares = scenario.spares.map(({ id }) => id).filter((id) => id !== node);
   const others = [...scenario.nodes.map(({ id }) => id).filter((id) => id !== node), ...spares];

@@ -13,6 +13,7 @@ import type { MembershipOrder, World } from "../world/world.ts";
 import type { Task } from "../world/tasks.ts";
 import { Holds } from "./holds.ts";
 import { applyFaults, type Backup, putBack, restartAround } from "./machine_changes.ts";
+import { type MachineSnapshot, revert, takeSnapshot } from "./reverts.ts";
 import { FaultTally } from "./fault_tally.ts";
 import type { FaultWith } from "../../faults/fault_table.ts";
 import { isInGroup, isLinkFault, isMembershipFault } from "../../faults/fault_traits.ts";
@@ -47,7 +48,7 @@ export class FaultDriver {
   /** The active faults, by fault number. */
   private readonly faults = new Map<number, ActiveFault>();
   /** The disk backups that have been taken, by the fault that will put each in place. */
-  private readonly backups = new Map<BackupFault, Backup>();
+  private readonly backups = new Map<BackupFault, MachineSnapshot>();
   /** The disks that `unmount` faults have taken away for now, by fault number. */
   private readonly unmounted = new Map<number, Backup>();
   /** The disks of destroyed machines, by node index. A `return` fault can bring one back. */
@@ -104,10 +105,12 @@ export class FaultDriver {
     else if ("downMs" in fault) liftAfter(world, fault.downMs, faultNumber);
   }
 
-  /** Takes the backup of the disk that this fault will put in place later. */
+  /** Takes the backup of the disk or the whole machine that this fault will put in place later. */
   backUp(world: World, fault: BackupFault): void {
-    const { disk } = world.machine(world.indexOf(fault.node));
-    if (!this.closed) this.backups.set(fault, { disk: disk.clone(), at: world.now });
+    if (this.closed) return;
+    const machine = world.machine(world.indexOf(fault.node));
+    if (fault.kind === "revert") this.backups.set(fault, takeSnapshot(world, machine));
+    else this.backups.set(fault, { disk: machine.disk.clone(), at: world.now });
   }
 
   /** Records that those of the machine's active faults that pass the test have taken effect. */
@@ -213,6 +216,13 @@ export class FaultDriver {
         return isUsed;
       case "restore":
         return this.restore(world, machine, fault);
+      case "revert": {
+        const snapshot = this.backups.get(fault);
+        this.backups.delete(fault);
+        if (snapshot === undefined || machine.isGone) return false;
+        revert(world, machine, snapshot, this.random.child(`act ${faultNumber}`));
+        return isUsed;
+      }
       case "unmount":
         restartAround(world, machine, () => {
           if (!isUsed) return;

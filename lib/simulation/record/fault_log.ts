@@ -16,6 +16,7 @@ export interface LogEntry {
    *
    * - `start`: its process started.
    * - `swap`: it got another disk.
+   * - `revert`: in the swap of the same moment, its process went back with the disk, and runs on.
    * - `removal`, `join`: `peer` was ordered to remove it, or has admitted it.
    * - `ask`: it sent `peer` a boot check.
    * - `answer`: `peer` answered its boot check in time.
@@ -24,7 +25,7 @@ export interface LogEntry {
    * - `notice`: `peer` sent it news of the membership.
    * - `listing`: it asked `peer` for the keys of a range.
    */
-  readonly kind: "start" | "swap" | "removal" | "join" | "quiet" | Message;
+  readonly kind: "start" | "swap" | "revert" | "removal" | "join" | "quiet" | Message;
   readonly node: NodeId;
   readonly at: number;
   readonly peer?: NodeId;
@@ -75,6 +76,11 @@ export class FaultLog {
     if (kind === "answer") this.entries.push({ kind: "ask", node, peer, at: now });
     const diskAt = this.changedAt.get(node);
     this.calls.set(node, [...open, { kind, id, node, peer, diskAt, at: now + usOf(timeoutMs) }]);
+  }
+
+  onReverted(node: NodeId, at: number): void {
+    this.calls.delete(node);
+    this.entries.push({ kind: "revert", node, at });
   }
 
   onDelivered(node: NodeId, event: Event, at: number): void {

@@ -151,10 +151,12 @@ export function drawFault(
       return [{ kind, ...lasts, node, stepMs: pick(random, [0.1, 1, 10]) }];
     case "wipe":
       return fragile.length === 0 ? [] : [{ kind, atMs, node: pick(random, fragile), ...down }];
-    case "restore": {
+    case "restore":
+    case "revert": {
       if (fragile.length === 0 || !dice.mayChange) return [];
       const agoMs = integer(random, 0, atMs);
-      return [{ kind, atMs, node: pick(random, fragile), agoMs, ...down }];
+      const back = { atMs, node: pick(random, fragile), agoMs };
+      return [kind === "restore" ? { kind, ...back, ...down } : { kind, ...back }];
     }
     case "disk-slow":
       return [{ kind, ...lasts, node, factor: pick(random, [10, 1_000, 20_000]) }];

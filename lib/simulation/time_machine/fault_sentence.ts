@@ -131,6 +131,9 @@ function whatHappens(fault: Fault): string {
       return `${fault.node} stops and comes back after ${formatSpan(fault.downMs)} with a backup ` +
         `from ${formatSpan(fault.agoMs)} earlier${partOf}`;
     }
+    case "revert":
+      return `${fault.node} is put back, with its memory, to a snapshot from ` +
+        `${formatSpan(fault.agoMs)} earlier`;
     case "disk-slow":
       return `the disk of ${fault.node} takes ${rounded(fault.factor)} times as long`;
     case "disk-failing": {

@@ -161,6 +161,20 @@ export class Machine {
   }
 
   /**
+   * Continues the process of a snapshot of this machine, in place of one that has been stopped. The
+   * process counts as another boot, because its connections are broken.
+   */
+  resumeFrom({ replica, inbound, handoffs, timerId }: Machine): void {
+    this.replica = replica === null ? null : cloneReplica(replica);
+    this.listeningBoot = ++this.boot;
+    this.timerId = timerId;
+    this.isTimerQueued = false;
+    this.freeAt = 0;
+    for (const [id] of inbound.entries()) this.inbound.set(id, { kind: "discarded" });
+    for (const id of handoffs) this.handoffs.add(id);
+  }
+
+  /**
    * Returns the timer event to deliver when the queued timer `id` reaches the front of the queue. A
    * replica replaces an overdue timer, and ignores the old id. So the newest timer that is due is
    * delivered instead: otherwise no timer would ever fire while the queue is long.

@@ -367,7 +367,7 @@ export class Simulation implements World {
   }
 
   /**
-   * Schedules a fault, and for a `restore` its backup. `index` is the fault's index in the
+   * Schedules a fault, and its backup if it needs one. `index` is the fault's index in the
    * scenario, which orders faults of the same moment.
    */
   scheduleFault(fault: Fault, index: number, after = -1): void {

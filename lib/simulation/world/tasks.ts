@@ -75,7 +75,7 @@ export type Task =
   /** Starts the operation that the scenario lists at this index. */
   | { readonly kind: "request"; readonly index: number }
   | { readonly kind: "fault"; readonly fault: Fault }
-  /** Copies a node's disk, so that a later `restore` fault can put the copy in place. */
+  /** Copies a node's disk or machine, so that a later `restore` or `revert` can put it in place. */
   | { readonly kind: "backup"; readonly fault: BackupFault }
   | { readonly kind: "lift"; readonly act: number }
   /**
