@@ -166,6 +166,8 @@ function carryOut(parts: Parts, action: Afterwards): void {
       return parts.rangeSender.onFenced(action.mark);
     case "disk-state":
       return parts.recoveryDriver.disk.onDocumentSaved();
+    case "reboot":
+      return node.out.emit({ type: "reverted", reason: node.recovery.suspicion ?? "" });
     case "reconcile":
       return gossipDriver.tellDifference(action);
   }

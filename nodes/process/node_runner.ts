@@ -262,6 +262,7 @@ export class NodeRunner {
       this.restart(service, `its peers know it as ${service.self.url}`, () => ({}));
     });
     service.host.observe((observation) => {
+      if (observation.type === "reverted") this.restart(service, observation.reason, () => ({}));
       if (observation.type !== "disk-outdated") return;
       const { reason, refillable } = observation;
       this.restart(service, reason, () => {

@@ -81,6 +81,8 @@ function describeObservation(observation: Observation): string {
     case "disk-outdated":
       return "its disk is older than the last reaping: " +
         (observation.refillable ? "it is set aside" : "no other owner can refill it");
+    case "reverted":
+      return "it was reverted with its memory: it starts again";
     case "caught-up":
       return "its disk has all that the other owners hold";
     case "anti-entropy":

@@ -292,6 +292,8 @@ export function describe(event: ProtocolEvent): { kind: FeedKind; text: string }
         text: "runs on a backup from before the last reaping: " +
           (event.refillable ? "it is set aside and refilled" : "no other owner can refill it"),
       };
+    case "reverted":
+      return { kind: "node", text: "was put back to a snapshot with its memory, and starts again" };
     case "caught-up":
       return { kind: "node", text: "has recovered: it has all that the other owners hold" };
     case "loss-accepted":

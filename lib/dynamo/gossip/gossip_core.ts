@@ -270,6 +270,18 @@ export class GossipCore {
     return sumMs / this.states.size * 1_000;
   }
 
+  /**
+   * Returns this node's state as a peer knows it, if the peer's counts `theirs` have a higher
+   * heartbeat or count of writes for this node than `told` has. Otherwise returns null.
+   */
+  ownIfAhead(told: Known, theirs: Counts): NodeState | null {
+    const i = told.states.findIndex(({ id }) => id === this.self);
+    const [heartbeat, writes] = [theirs[2 * i] as number, theirs[2 * i + 1] as number];
+    const isAhead = heartbeat > (told.counts[2 * i] as number) ||
+      writes > (told.counts[2 * i + 1] as number);
+    return isAhead ? { ...told.states[i] as NodeState, heartbeat, writes } : null;
+  }
+
   /** Returns the node's last known gossip interval, or the configured interval if none is known. */
   intervalUsOf(id: NodeId): Micros {
     return (this.states.get(id)?.intervalMs ?? this.baseMs) * 1_000;

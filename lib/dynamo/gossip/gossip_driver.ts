@@ -60,7 +60,7 @@ const NOTHING_TOLD: Known = { states: [], counts: [], fingerprint: "" };
 
 /** Receives what peers remember of this node's boots, which can expose a rolled-back disk. */
 interface OwnLifeListener {
-  judge(remembered: Life): void;
+  judge(remembered: Life, hasLaterHeartbeat: boolean): void;
 }
 
 export class GossipDriver {
@@ -348,12 +348,19 @@ export class GossipDriver {
   private absorb(lines: readonly StateLine[]): void {
     const states = lines.map(stateOf);
     const own = states.filter(({ id }) => id === this.node.self);
-    for (const state of own) this.onOwnLife?.judge(state);
+    for (const state of own) this.judgeOwn(state);
     this.take(this.gossip.absorb(states.filter(({ id }) => this.isMember(id))));
   }
 
   private advance(told: Known, theirs: Counts): void {
+    const own = this.gossip.ownIfAhead(told, theirs);
+    if (own !== null) this.judgeOwn(own);
     this.take(this.gossip.advance(told, theirs, (id) => this.isMember(id)));
+  }
+
+  /** Passes on what a peer knows of this node. */
+  private judgeOwn(state: NodeState): void {
+    this.onOwnLife?.judge(state, state.heartbeat > this.gossip.own().heartbeat);
   }
 
   private take(news: readonly News[]): void {

@@ -36,6 +36,8 @@ export type Afterwards =
   | { readonly kind: "fenced"; readonly mark: LocalMark }
   /** Lets the node save whether its disk is settled or recovering, once the membership is saved. */
   | { readonly kind: "disk-state" }
+  /** Asks the host for a new boot, once a reverted node has saved that its disk was rolled back. */
+  | { readonly kind: "reboot" }
   /** Sends a peer whose view of the membership differs the entries that the peer lacks. */
   | { readonly kind: "reconcile"; readonly peer: NodeId; readonly theirs: MembershipDifference };
 

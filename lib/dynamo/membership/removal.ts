@@ -7,11 +7,12 @@
  * acknowledge none of its writes. That keeps the node from completing a write which its successor
  * would miss: see "Moving a range" in docs/design.md.
  *
- * A node also keeps itself out in three other cases:
+ * A node also keeps itself out in four other cases:
  *
  * - The node has joined again after a removal, but was started on a directory with which it was
  *   removed. It stays out until it is started on another directory.
  * - The node's disk may be older than the last reaping (`recovery/disk_age.ts`).
+ * - The node's machine was reverted with its memory (`recovery/disk_evidence.ts`).
  * - The node waits for a restore, or a restore has abandoned its disk (`recovery/restore.ts`).
  */
 import type { Outbox } from "../outbox.ts";
@@ -43,7 +44,7 @@ export class Removal {
 
   /**
    * True if this node refuses requests: the node or its data directory was removed, the node awaits
-   * a restore, or its disk is suspect, abandoned or outdated.
+   * a restore or was reverted, or its disk is suspect, abandoned or outdated.
    */
   get isOut(): boolean {
     return this.reason !== null || this.node.recovery.suspicion !== null;

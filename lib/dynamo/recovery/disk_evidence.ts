@@ -2,6 +2,9 @@
  * Finds out whether a node runs on a disk that is not its latest, such as an empty disk or a
  * backup. The evidence comes from the data directory that the membership names for the node, if
  * any, and from what peers remember of the node's earlier starts, also in reports of missing disks.
+ *
+ * A virtual machine that is *reverted* to a snapshot with its memory does not start anew, so it
+ * holds no roll call. Its evidence is what peers know of the boot that is still running.
  */
 import type { NodeContext } from "../node_context.ts";
 import { type RecoveryCause, ROLLED_BACK, SETTLED } from "../types/boot.ts";
@@ -42,12 +45,16 @@ export class DiskEvidence {
   /**
    * Compares this disk with a life (one start of this node) that a peer remembers, and may report
    * the disk as rolled back or replaced. Raises this node's incarnation above the life's if needed.
-   * Returns true if the life confirms this disk. A life of the present boot is ignored.
+   * Returns true if the life confirms this disk.
+   *
+   * A life of the present boot can only reveal a revert. `hasLaterHeartbeat` is true if gossip has
+   * brought the life with a higher heartbeat than this node has now.
    */
-  assess({ dataId, incarnation, bootNumber, writes }: Life): boolean {
+  assess({ dataId, incarnation, bootNumber, writes }: Life, hasLaterHeartbeat = false): boolean {
     const { boot, membership, recovery, self } = this.node;
     const life = { dataId, incarnation, bootNumber, writes };
     const verdict = verdictOf(life, boot);
+    if (verdict === "current") this.assessOwnBoot(life, hasLaterHeartbeat);
     if (verdict === "current" || incarnation >= INCARNATION_MAX) return false;
     const entry = membership.entry(self);
     // A peer on an old backup may remember a data directory that this node had when it was once
@@ -70,6 +77,23 @@ export class DiskEvidence {
       });
     }
     return isRelevant && verdict === "same";
+  }
+
+  /**
+   * Reports a revert if a peer knows a higher heartbeat, count of writes or incarnation of this very
+   * boot than the node has now. Only the node raises these numbers, none of them falls within a
+   * boot, and peers only copy them. So however late a report is, it can be ahead only if the node
+   * has gone back. No times are compared, so neither a pause nor a wrong clock looks like a revert.
+   */
+  private assessOwnBoot(life: Life, hasLaterHeartbeat: boolean): void {
+    const { boot, incarnation, out, self, writes } = this.node;
+    // An earlier boot may have drawn the same boot number.
+    if (life.incarnation < boot.incarnation) return;
+    const isAhead = hasLaterHeartbeat || life.writes > writes || life.incarnation > incarnation;
+    if (!out.guard("boot-reverted", isAhead)) return;
+    const reason = `The machine of ${self} was put back to a snapshot with its memory: a peer ` +
+      "knows a later state of this process";
+    this.driver.on({ kind: "reverted", reason, life });
   }
 
   private report(cause: RecoveryCause, life: Life | null): void {

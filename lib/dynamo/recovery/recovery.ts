@@ -144,8 +144,8 @@ export class Recovery {
   }
 
   /**
-   * A message that says why the node serves nothing: it waits for a restore, or its disk is
-   * suspect, abandoned or outdated. Null in all other states.
+   * A message that says why the node serves nothing: it waits for a restore, was reverted, or its
+   * disk is suspect, abandoned or outdated. Null in all other states.
    */
   get suspicion(): string | null {
     return "reason" in this.current ? this.current.reason : null;

@@ -79,7 +79,7 @@ export class RecoveryDriver {
     const { recovery, registry } = this.node;
     const { trust } = recovery;
     for (const effect of recovery.apply(event)) this.carryOut(effect);
-    const mayChangeDocument = "life" in event || event.kind === "dated";
+    const mayChangeDocument = event.kind === "other-disk" || event.kind === "dated";
     if (mayChangeDocument && recovery.trust !== trust && recovery.trust.age !== "first") {
       registry.save();
     }
@@ -114,6 +114,10 @@ export class RecoveryDriver {
         this.age.inquire();
         this.checks.ask(node.peers);
         return this.advance();
+      case "reboot":
+        // The next boot could not find the rollback again if only the heartbeat has shown it.
+        node.registry.save();
+        return node.registry.afterwards({ kind: "reboot" });
     }
   }
 
@@ -164,8 +168,8 @@ export class RecoveryDriver {
   }
 
   /** Compares this disk with what a peer remembers of this node's disk, and acts on that. */
-  judge(remembered: Life): void {
-    this.evidence.assess(remembered);
+  judge(remembered: Life, hasLaterHeartbeat = false): void {
+    this.evidence.assess(remembered, hasLaterHeartbeat);
     this.advance();
   }
 

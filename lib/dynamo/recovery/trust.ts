@@ -73,11 +73,16 @@ type Serving =
  * - `suspect`: the disk may be older than the last reaping of tombstones (`disk_age.ts`).
  * - `abandoned`: the cluster was restored, and went on without this disk (`timelines.ts`).
  * - `outdated`: the disk must not be used again. The host sets it aside, or stops the node.
+ * - `reverted`: the machine was put back to a snapshot with its memory. The node saves that its
+ *   disk was rolled back, and the host then starts it again.
  */
 interface Out {
-  readonly state: "restoring" | "suspect" | "abandoned" | "outdated";
+  readonly state: "restoring" | "suspect" | "abandoned" | "outdated" | "reverted";
   readonly reason: string;
-  /** The state that the node enters when a restore ends or its suspect disk proves harmless. */
+  /**
+   * The state that the node enters when a restore ends or its suspect disk proves harmless. For
+   * `reverted`, the state in which its next boot begins.
+   */
   readonly earlier: Serving;
 }
 
@@ -98,6 +103,7 @@ export type TrustEvent =
   | { readonly kind: keyof typeof STEPS | "dated" | "condemned" }
   | { readonly kind: "other-disk"; readonly cause: RecoveryCause; readonly life: Life | null }
   | { readonly kind: "behind" | "abandoned"; readonly reason: string }
+  | { readonly kind: "reverted"; readonly reason: string; readonly life: Life }
   | { readonly kind: "joined-restore"; readonly dataId: string }
   | { readonly kind: "cleared"; readonly isEmpty: boolean };
 
@@ -111,8 +117,16 @@ export type TrustEvent =
  *   (`registration.ts`).
  * - `report`: emit the `caught-up` observation.
  * - `inquire`: ask the peers whether the disk is outdated (`disk_age.ts`).
+ * - `reboot`: save the state of the trust, and then ask the host for a new boot.
  */
-export type TrustEffect = "forget" | "refill" | "fence" | "register" | "report" | "inquire";
+export type TrustEffect =
+  | "forget"
+  | "refill"
+  | "fence"
+  | "register"
+  | "report"
+  | "inquire"
+  | "reboot";
 
 type Step = readonly [from: readonly Serving["state"][], to: Serving["state"], ...TrustEffect[]];
 
@@ -152,6 +166,12 @@ export function next(trust: Trust, event: TrustEvent): Outcome {
         { state: "abandoned", reason: event.reason, earlier: trust, age, olderThan },
         "inquire",
       ];
+    case "reverted": {
+      const { reason, life } = event;
+      const earlier = { state: "replaced", cause: ROLLED_BACK, replaced: life } as const;
+      const lacked = withBoot(olderThan, life);
+      return [{ state: "reverted", reason, earlier, age, olderThan: lacked }, "reboot"];
+    }
     case "joined-restore":
     case "cleared":
     case "condemned":
@@ -189,9 +209,7 @@ function withOtherDisk(
   { cause, life }: TrustEvent & { kind: "other-disk" },
 ): Outcome {
   const wasKnown = life !== null && trust.olderThan.includes(life.bootNumber);
-  const olderThan = wasKnown || life === null || life.bootNumber === 0
-    ? trust.olderThan
-    : [...trust.olderThan, life.bootNumber].slice(-OLDER_THAN_MAX);
+  const olderThan = life === null ? trust.olderThan : withBoot(trust.olderThan, life);
   const begun = { state: "replaced", cause, replaced: life, age: trust.age, olderThan } as const;
   // The disk was mistaken for the node's very first, so its ranges wrongly counted as complete.
   if (trust.age === "first" && life !== null) {
@@ -206,6 +224,12 @@ function withOtherDisk(
     (trust.replaced === null || isLater(life, trust.replaced));
   if (isLatest) return [{ ...trust, replaced: life, olderThan }];
   return [olderThan === trust.olderThan ? trust : { ...trust, olderThan }];
+}
+
+/** Adds the life's boot to `Trust.olderThan`. Returns the same list if there is nothing to add. */
+function withBoot(olderThan: readonly number[], { bootNumber }: Life): readonly number[] {
+  if (bootNumber === 0 || olderThan.includes(bootNumber)) return olderThan;
+  return [...olderThan, bootNumber].slice(-OLDER_THAN_MAX);
 }
 
 /** Returns the disk's state or, while the node is out of service, the state it would resume. */

@@ -32,6 +32,7 @@ const STATES: { [Name in Trust["state"]]: Trust } = {
   abandoned: { ...OUT, state: "abandoned" },
   suspect: { ...OUT, state: "suspect" },
   outdated: { ...OUT, state: "outdated" },
+  reverted: { ...OUT, state: "reverted" },
 };
 
 const DETAILS: { [Kind in TrustEvent["kind"]]: object } = {
@@ -49,6 +50,7 @@ const DETAILS: { [Kind in TrustEvent["kind"]]: object } = {
   "cleared": { isEmpty: false },
   "condemned": {},
   "abandoned": { reason: "why" },
+  "reverted": { reason: "why", life: LIFE },
   "joined-restore": { dataId: "d1" },
 };
 

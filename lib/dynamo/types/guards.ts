@@ -98,6 +98,8 @@ export const GUARDS = [
   "disk-replaced",
   /** Keeps a backup from being taken for the node's latest disk. */
   "disk-rolled-back",
+  /** Keeps a machine that was reverted with its memory from serving on its older disk. */
+  "boot-reverted",
   /** Keeps peers from forgetting a node's latest disk when the node restarts on a backup. */
   "life-unconfirmed",
   /** Keeps a client's read from counting a peer's disk if that disk may have lost writes. */

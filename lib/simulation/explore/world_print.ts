@@ -24,6 +24,7 @@ const CODES: Readonly<Record<Task["kind"], number>> = {
   order: 10,
   request: 11,
   "renew-disk": 12,
+  reboot: 13,
 };
 
 /**
@@ -121,6 +122,7 @@ export class WorldPrint {
         mixer.add(task.act);
         break;
       case "renew-disk":
+      case "reboot":
         mixer.add(task.node << 16 ^ task.boot);
         break;
       case "order":

@@ -19,7 +19,7 @@ export interface MachineSnapshot extends Backup {
 }
 
 /** A task of one process that involves no other machine. */
-type LocalTask = Extract<Task, { kind: "disk" | "arrival" | "renew-disk" }>;
+type LocalTask = Extract<Task, { kind: "disk" | "arrival" | "renew-disk" | "reboot" }>;
 
 const DISK_ANSWERS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>(
   ["loaded", "stored", "scanned", "hints-scanned", "storage-failed"],
@@ -47,7 +47,7 @@ export function takeSnapshot(world: World, original: Machine): MachineSnapshot {
 
 function isLocal(task: Task): task is LocalTask {
   if (task.kind === "arrival") return DISK_ANSWERS.has(task.event.kind);
-  return task.kind === "disk" || task.kind === "renew-disk";
+  return task.kind === "disk" || task.kind === "renew-disk" || task.kind === "reboot";
 }
 
 /**

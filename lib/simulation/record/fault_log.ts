@@ -17,6 +17,7 @@ export interface LogEntry {
    * - `start`: its process started.
    * - `swap`: it got another disk.
    * - `revert`: in the swap of the same moment, its process went back with the disk, and runs on.
+   * - `reboot`: it has noticed a revert, and starts again.
    * - `removal`, `join`: `peer` was ordered to remove it, or has admitted it.
    * - `ask`: it sent `peer` a boot check.
    * - `answer`: `peer` answered its boot check in time.
@@ -25,7 +26,7 @@ export interface LogEntry {
    * - `notice`: `peer` sent it news of the membership.
    * - `listing`: it asked `peer` for the keys of a range.
    */
-  readonly kind: "start" | "swap" | "revert" | "removal" | "join" | "quiet" | Message;
+  readonly kind: "start" | "swap" | "revert" | "reboot" | "removal" | "join" | "quiet" | Message;
   readonly node: NodeId;
   readonly at: number;
   readonly peer?: NodeId;

@@ -220,6 +220,8 @@ function kindOf(world: World, task: Task, nameWake: (token: number) => string): 
       return `${task.kind} ${task.fault.kind}`;
     case "renew-disk":
       return `${world.machine(task.node).id} gets an empty disk`;
+    case "reboot":
+      return `${world.machine(task.node).id} starts again`;
     case "lift":
       return `end of fault ${task.act}`;
     case "order":

@@ -57,6 +57,8 @@ export const CLOCK_START_US = 1_000_000_000;
 
 export class Machine {
   replica: Replica | null = null;
+  /** The replica that the last start has created. */
+  private started: Replica | null = null;
   /** The number of times that the process has started, which also identifies its present boot. */
   boot = 0;
   /**
@@ -125,6 +127,11 @@ export class Machine {
     return this.replica !== null;
   }
 
+  /** True if the running process is not the one that was started, but a snapshot's copy. */
+  get isReverted(): boolean {
+    return this.isUp && this.replica !== this.started;
+  }
+
   get isPaused(): boolean {
     return this.pauses > 0;
   }
@@ -152,7 +159,7 @@ export class Machine {
     const boot = alter({ self: this.id, ...ids, ...flags, ...this.disk.boot(bootNumber) });
     const config = { ...initialConfig.config, ...this.ownConfig };
     const own = this.ownConfig === undefined ? initialConfig : { ...initialConfig, config };
-    this.replica = new Replica(own, random, boot, rules);
+    this.replica = this.started = new Replica(own, random, boot, rules);
     this.timerDue = Infinity;
     this.timerScheduled = Infinity;
     this.isTimerQueued = false;
@@ -191,7 +198,7 @@ export class Machine {
       ...unanswered.map(([, route]) => route),
       ...this.backlog.flatMap(({ route }) => route ?? []),
     ];
-    this.replica = null;
+    this.replica = this.started = null;
     this.handoffs.clear();
     this.inbound = new IdTable();
     this.backlog = [];
@@ -203,6 +210,7 @@ export class Machine {
     const copy = new Machine(index, id, zone, disk, networkRandom, replicaRandom, dice);
     copyFields<Machine>(this, copy, ["inbound", "dice"]);
     copy.replica = this.replica === null ? null : cloneReplica(this.replica);
+    copy.started = this.isReverted ? null : copy.replica;
     for (const [id, route] of this.inbound.entries()) copy.inbound.set(id, route);
     return copy;
   }

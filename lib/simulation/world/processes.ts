@@ -103,6 +103,19 @@ export class Processes {
     this.start(machine);
   }
 
+  /**
+   * Restarts a node that reports a revert. Throws if the report is false, because a needless boot
+   * refills a good disk, and can put ranges in doubt.
+   */
+  reboot(machine: Machine, boot: number): void {
+    if (!machine.isUp || machine.boot !== boot) return;
+    if (!machine.isReverted) throw new Error(`Node ${machine.id} reports a revert, but had none`);
+    const { driver: { witness }, now } = this.world;
+    witness?.faults?.entries.push({ kind: "reboot", node: machine.id, at: now });
+    this.stop(machine, 0);
+    this.start(machine);
+  }
+
   /** Returns the disk operations that the process has in progress, in the order of their starts. */
   private diskWorkOf({ index, boot }: Machine): DiskOperation[] {
     return [...this.world.waiting, ...this.world.faults.holds.taken.values()].flatMap((task) =>
@@ -378,6 +391,9 @@ export class Processes {
     }
     if (observation.type === "forward") this.reportForward(machine, observation);
     world.tracer?.observed?.(machine.id, observation, world.now);
+    if (observation.type === "reverted") {
+      world.schedule(world.now, { kind: "reboot", node: machine.index, boot: machine.boot });
+    }
     if (observation.type === "old-directory" || observation.type === "disk-outdated") {
       const { index: node, boot } = machine;
       // If peers can refill the disk, the node sets it aside by itself, without waiting for an

@@ -284,6 +284,9 @@ export class Simulation implements World {
       case "renew-disk":
         this.processes.renewDisk(this.machine(task.node), task.boot);
         break;
+      case "reboot":
+        this.processes.reboot(this.machine(task.node), task.boot);
+        break;
       case "lift":
         this.faults.lift(this, task.act);
         break;

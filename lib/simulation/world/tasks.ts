@@ -83,6 +83,8 @@ export type Task =
    * outdated.
    */
   | { readonly kind: "renew-disk"; readonly node: number; readonly boot: number }
+  /** Starts a node again that has found out that its machine was reverted. */
+  | { readonly kind: "reboot"; readonly node: number; readonly boot: number }
   /** Requests a membership change again, unless this attempt has been answered. */
   | { readonly kind: "order"; readonly order: number; readonly attempt: number };
 
