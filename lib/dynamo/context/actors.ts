@@ -3,13 +3,13 @@ import type { Boot } from "../types/boot.ts";
 import type { Actor } from "../versions/clock.ts";
 
 export class Actors {
-  private readonly prefix: string;
+  private prefix: string;
   private drawn = 0;
   /** Actors are numbered from 1. An actor with a number up to `retired` issues no more dots. */
   private retired = 0;
 
-  constructor({ self, dataId, incarnation, bootNumber }: Boot) {
-    this.prefix = `${self}/${dataId}/${incarnation}-${bootNumber.toString(36)}.`;
+  constructor(private readonly boot: Boot) {
+    this.prefix = prefixOf(boot, boot.incarnation);
   }
 
   /** Returns a new name under which to number writes. No other boot uses the same name. */
@@ -38,4 +38,18 @@ export class Actors {
   onSentLost(): void {
     this.retired = this.drawn;
   }
+
+  /**
+   * Gives up all actors, and names the next ones after this boot's raised incarnation. A boot is
+   * overtaken by a later one if its machine restarts and is then reverted to a snapshot of the
+   * earlier boot. Retiring the actors would not be enough: `drawn` has gone back too, so the next
+   * names may have been used since the snapshot.
+   */
+  onOvertaken(incarnation: number): void {
+    this.prefix = prefixOf(this.boot, incarnation);
+  }
+}
+
+function prefixOf({ self, dataId, bootNumber }: Boot, incarnation: number): string {
+  return `${self}/${dataId}/${incarnation}-${bootNumber.toString(36)}.`;
 }

@@ -51,7 +51,7 @@ export class DiskEvidence {
    * brought the life with a higher heartbeat than this node has now.
    */
   assess({ dataId, incarnation, bootNumber, writes }: Life, hasLaterHeartbeat = false): boolean {
-    const { boot, membership, recovery, self } = this.node;
+    const { actors, boot, membership, out, recovery, self } = this.node;
     const life = { dataId, incarnation, bootNumber, writes };
     const verdict = verdictOf(life, boot);
     if (verdict === "current") this.assessOwnBoot(life, hasLaterHeartbeat);
@@ -75,6 +75,7 @@ export class DiskEvidence {
       this.disk.save({
         incarnation: incarnation + (dataId === boot.dataId ? 1 : STARTS_UNHEARD_MAX),
       });
+      if (out.guard("boot-overtaken", true)) actors.onOvertaken(this.disk.wanted.incarnation);
     }
     return isRelevant && verdict === "same";
   }

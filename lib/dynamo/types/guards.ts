@@ -100,6 +100,8 @@ export const GUARDS = [
   "disk-rolled-back",
   /** Keeps a machine that was reverted with its memory from serving on its older disk. */
   "boot-reverted",
+  /** Keeps a machine that was reverted to an earlier boot from issuing that boot's dots again. */
+  "boot-overtaken",
   /** Keeps peers from forgetting a node's latest disk when the node restarts on a backup. */
   "life-unconfirmed",
   /** Keeps a client's read from counting a peer's disk if that disk may have lost writes. */
