@@ -242,8 +242,17 @@ export class GossipDriver {
       return;
     }
     const reply = { status: "counts", ahead: textOf(own.counts, theirs) } as const;
-    node.out.respond(request, { ...reply, ...this.differenceFrom(membership) });
+    const difference = this.differenceFrom(membership);
+    node.out.respond(request, { ...reply, ...difference });
+    if (difference.membership === undefined) this.noteAgreement(own);
     this.advance(own, theirs);
+  }
+
+  /** Notes that a peer has the same gossip states as `known`, and the same membership. */
+  private noteAgreement(known: Known): void {
+    const { node } = this;
+    const knowsAll = known.states.length > this.peers.length;
+    node.recovery.wasInStep ||= knowsAll && node.isMember && this.status === "settled";
   }
 
   /** Returns digests of the saved membership for a reply, unless the peer has the same version. */
@@ -283,7 +292,10 @@ export class GossipDriver {
         ? null
         : countsOf(reply.ahead, told.states.length, told.counts);
       if (theirs === null) this.openWithDigest(peer);
-      else this.advance(told, theirs);
+      else {
+        if (reply.membership === undefined) this.noteAgreement(told);
+        this.advance(told, theirs);
+      }
       if (this.compare(conversation, peer, reply.membership)) return;
     }
     if (reply.status === "gossip") {

@@ -4,7 +4,10 @@
  * era behind. See "Why a deleted key cannot come back" in docs/design.md.
  *
  * A node on a used disk does not adopt an era that is two or more ahead, because that would erase
- * the evidence. Instead the node becomes a *suspect*: it serves nothing, and holds an *inquiry*, in
+ * the evidence. Nor does a node that has been in step with the cluster since its first start: its
+ * machine may have been reverted with its memory.
+ *
+ * Instead the node becomes a *suspect*: it serves nothing, and holds an *inquiry*, in
  * which it sends boot checks to its peers until it can decide. The suspect is cleared if the disk
  * has no records, if the node was removed and stays out anyway, or if all peers have answered and
  * none is that far ahead. Otherwise the disk is outdated, and the host is told once. A disk of an
@@ -68,7 +71,9 @@ export class DiskAge {
     if (status !== "removed" && this.node.out.guard("disk-outdated", this.isBehind(era))) {
       const reason = `The disk of ${self} is older than the last reaping of tombstones (it is of ` +
         `era ${membership.era}, the cluster of era ${era}), and may hold keys that were deleted since`;
-      this.driver.on({ kind: "behind", reason });
+      const wasInStep = recovery.trust.age !== "used" &&
+        this.node.out.guard("era-skipped", recovery.wasInStep);
+      this.driver.on({ kind: "behind", reason, wasInStep });
     }
     return recovery.suspicion === null;
   }
@@ -176,6 +181,7 @@ export class DiskAge {
     const isRemoved = view.isGone(self) || view.entry(self)?.removedData?.includes(dataId) === true;
     if (!recovery.isApart && (isRefuted || !hasRecords || isRemoved)) {
       this.inquiry = null;
+      recovery.wasInStep = false;
       this.driver.on({ kind: "cleared", isEmpty: !hasRecords });
       registry.learn(isRefuted ? { ...view.state(), era: 0 } : view.state());
       // A disk that is not outdated may still be a backup, such as an empty one. So it is compared

@@ -70,6 +70,14 @@ export class Recovery {
    * waiting after a restart (`restore.ts`).
    */
   unfinishedRestore: string | undefined;
+  /**
+   * True if, during this boot, this member has been settled and has found in a round of gossip that
+   * it knew the same as a peer, about every member. From then on no era begins without it, so it can
+   * fall two eras behind only by a revert of its machine. Before that, a new disk may simply not
+   * have heard of the era yet. Knowing of every member matters: two wiped founders agree with each
+   * other, while the rest of the cluster is many eras ahead.
+   */
+  wasInStep = false;
   private current: Trust;
   private readonly config: ClusterConfig;
 
@@ -110,6 +118,7 @@ export class Recovery {
     const hasCaughtUp = this.knowsItsRanges && this.rollCall.isAnsweredByMember;
     const stage = this.cause === null ? "done" : hasCaughtUp ? "filling" : "untold";
     this.holdings.onRing(before, after, stage);
+    if (!this.membership.isActive(this.boot.self)) this.wasInStep = false;
     const { peers } = this.membership;
     this.rollCall.keepOnly(peers);
     for (const peer of this.entryHolders.keys()) {

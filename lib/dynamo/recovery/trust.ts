@@ -25,7 +25,10 @@ import { isLater } from "./lives.ts";
  *   check, or when an operator accepts a loss.
  * - `new`: the disk has learned the era, but does not count as used: for example, it was blank when
  *   the node started, or was found to have no records.
- * - `used`: the disk has its era from an earlier start. Only a used disk is suspected for its era.
+ * - `used`: the disk has its era from an earlier start.
+ *
+ * A disk is suspected for its era only if it is used, or if its node has been in step with the
+ * cluster during this boot (`Recovery.wasInStep`).
  */
 export type Age = "first" | "blank" | "new" | "used";
 
@@ -102,7 +105,8 @@ export type Trust = (Serving | Out) & {
 export type TrustEvent =
   | { readonly kind: keyof typeof STEPS | "dated" | "condemned" }
   | { readonly kind: "other-disk"; readonly cause: RecoveryCause; readonly life: Life | null }
-  | { readonly kind: "behind" | "abandoned"; readonly reason: string }
+  | { readonly kind: "behind"; readonly reason: string; readonly wasInStep?: boolean }
+  | { readonly kind: "abandoned"; readonly reason: string }
   | { readonly kind: "reverted"; readonly reason: string; readonly life: Life }
   | { readonly kind: "joined-restore"; readonly dataId: string }
   | { readonly kind: "cleared"; readonly isEmpty: boolean };
@@ -156,7 +160,7 @@ export function next(trust: Trust, event: TrustEvent): Outcome {
     case "dated":
       return [age === "blank" ? { ...trust, age: "new" } : trust];
     case "behind":
-      if (age !== "used") return [trust];
+      if (age !== "used" && event.wasInStep !== true) return [trust];
       return [
         { state: "suspect", reason: event.reason, earlier: trust, age, olderThan },
         "inquire",

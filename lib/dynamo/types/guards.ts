@@ -184,6 +184,8 @@ export const GUARDS = [
   "answer-outdated",
   /** Keeps a backup from before a reaping from bringing deleted values back. */
   "disk-outdated",
+  /** Keeps a machine that was reverted in its first boot from bringing deleted values back. */
+  "era-skipped",
   /** Keeps an outdated backup from giving out its records before a peer has noticed its age. */
   "disk-withheld",
   /**
