@@ -113,7 +113,8 @@ function completed(brief: Required<BriefReply>, own: Siblings): CallAnswer | nul
     const version = siblings[number];
     if (version === undefined) return null;
     const known = own.find((each) =>
-      sameVersion(each, version) && each.contentType === version.contentType &&
+      sameVersion(each, { ...version, value: each.value }) &&
+      each.contentType === version.contentType &&
       each.value?.length === characters
     );
     if (known === undefined) return null;

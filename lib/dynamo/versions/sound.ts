@@ -1,20 +1,21 @@
 /**
- * Asserts that merges and writes keep a key's siblings *sound*: sorted by dot, with no dot twice,
- * and with no version that a sibling supersedes. Only exact rules (`dvv`) promise soundness.
+ * Asserts that merges and writes keep a key's siblings *sound*: sorted, with no version twice, and
+ * with no version that a sibling supersedes. Only exact rules (`dvv`) promise soundness.
  *
  * A reader's context relies on sound siblings. A superseded version that is kept would return to
- * clients as a sibling. If two versions shared a dot, replicas would drop one of them although no
- * client had seen it (Preguiça et al., 2012).
+ * clients as a sibling. A write must not reuse a dot, or replicas could drop a version that no client
+ * has seen (Preguiça et al., 2012). A merge can still meet two versions under one dot: see `twins.ts`.
  *
  * A peer or a disk may supply unsound siblings, and that is no bug in the rules. So an unsound
  * result fails the assertion only if the inputs were sound.
  */
 import { assert } from "../util/assert.ts";
-import { compareDots, type Dot } from "./clock.ts";
+import { compareWrites } from "./twins.ts";
 import {
   hasSeen,
   highestCounterIn,
   type Siblings,
+  type Version,
   type Versioning,
   type Write,
   type Written,
@@ -62,15 +63,15 @@ export function written(rules: Versioning, siblings: Siblings, write: Write): Wr
 }
 
 /**
- * True if the siblings are sorted by dot, no dot occurs twice, and no sibling's writer had seen any
+ * True if the siblings are sorted, no version occurs twice, and no sibling's writer had seen any
  * of the siblings' dots.
  */
 function areSound(siblings: Siblings): boolean {
-  let previous: Dot | undefined;
-  for (const { dot } of siblings) {
-    if (previous !== undefined && compareDots(previous, dot) >= 0) return false;
-    for (const other of siblings) if (hasSeen(other, dot)) return false;
-    previous = dot;
+  let previous: Version | undefined;
+  for (const version of siblings) {
+    if (previous !== undefined && compareWrites(previous, version) >= 0) return false;
+    for (const other of siblings) if (hasSeen(other, version.dot)) return false;
+    previous = version;
   }
   return true;
 }

@@ -28,6 +28,7 @@ import {
   truncateClock,
   withEntry,
 } from "./clock.ts";
+import { compareWrites, isSameWrite } from "./twins.ts";
 
 export type VersionMode = "dvv" | "vector-clock" | "lww";
 export const VERSION_MODES: readonly VersionMode[] = ["dvv", "vector-clock", "lww"];
@@ -61,7 +62,7 @@ export interface Version {
   readonly stampUs: number;
 }
 
-/** The concurrent versions of one key, sorted by dot. */
+/** The concurrent versions of one key, sorted by dot. In `dvv`, only twins share a dot. */
 export type Siblings = readonly Version[];
 
 /**
@@ -117,7 +118,8 @@ export interface Versioning {
   /**
    * Returns the versions of `a` and `b` that no version of either supersedes. Merging is
    * commutative, idempotent and associative, so replicas converge in any order of messages. But the
-   * order can matter once `withDot` or `truncateClock` has dropped part of a version's history.
+   * order can matter once `withDot` or `truncateClock` has dropped part of a version's history,
+   * or a dot has been issued twice (`twins.ts`).
    */
   merge(a: Siblings, b: Siblings): Siblings;
 }
@@ -168,7 +170,7 @@ const vectorClock: Versioning = {
       isCoveredBy(each.clock, known) ? { ...each, clock } : each
     );
     return {
-      siblings: sorted([...kept, version]),
+      siblings: sorted([...kept, version], compareWithClocks),
       version,
       // If the new clock is shared with versions that the writer never saw, the writer keeps its
       // old context, so that its next write cannot destroy them. That write then fails to replace
@@ -180,7 +182,7 @@ const vectorClock: Versioning = {
     const added = b.filter((version) => !a.some((other) => sameVersion(other, version)));
     if (added.length === 0) return a;
     // Siblings of one record do not supersede each other, so only compare `a` against `b`.
-    return sorted([...withoutEarlier(a, added), ...withoutEarlier(added, a)]);
+    return sorted([...withoutEarlier(a, added), ...withoutEarlier(added, a)], compareWithClocks);
   },
 };
 
@@ -268,10 +270,10 @@ function withoutObsolete(siblings: Siblings, others: Siblings): Siblings {
   return siblings;
 }
 
-/** Removes the siblings whose dots also occur in `others`. Copies the array only if needed. */
+/** Removes the siblings that also occur in `others`. Copies the array only if needed. */
 function without(siblings: Siblings, others: Siblings): Siblings {
-  for (const { dot } of siblings) {
-    if (holds(others, dot)) return siblings.filter((each) => !holds(others, each.dot));
+  for (const version of siblings) {
+    if (holds(others, version)) return siblings.filter((each) => !holds(others, each));
   }
   return siblings;
 }
@@ -284,9 +286,9 @@ function isObsolete({ dot }: Version, siblings: Siblings): boolean {
   return false;
 }
 
-function holds(siblings: Siblings, dot: Dot): boolean {
+function holds(siblings: Siblings, version: Version): boolean {
   for (const sibling of siblings) {
-    if (sameDot(sibling.dot, dot)) return true;
+    if (isSameWrite(sibling, version)) return true;
   }
   return false;
 }
@@ -332,14 +334,14 @@ export function sameSiblings(a: Siblings, b: Siblings): boolean {
 
 /**
  * True if two versions are the same write with the same clock. Comparing dots is not enough: after
- * a vector clock is truncated, an actor can issue the same dot again.
+ * a vector clock is truncated or a machine is reverted, an actor can issue the same dot again.
  */
 export function sameVersion(a: Version, b: Version): boolean {
   // `dots` lists the writes that the writer had seen beyond `clock`. Each copy of a version has
   // either that whole list or, after reaping has shortened it, none. So equal lengths mean equal
   // lists.
-  return a === b || (sameDot(a.dot, b.dot) && sameClock(a.clock, b.clock) &&
-    a.dots?.length === b.dots?.length && a.stampUs === b.stampUs);
+  return a === b ||
+    (isSameWrite(a, b) && sameClock(a.clock, b.clock) && a.dots?.length === b.dots?.length);
 }
 
 function sameClock(a: Clock, b: Clock): boolean {
@@ -370,12 +372,14 @@ function highestSeen({ clock, dots }: Pick<CausalContext, "clock" | "dots">, act
   return highest;
 }
 
-function sorted(versions: Version[]): Siblings {
-  if (versions.length < 2) return versions;
-  return versions.sort((a, b) =>
-    compareDots(a.dot, b.dot) ||
-    compareText(JSON.stringify(a.clock), JSON.stringify(b.clock))
-  );
+function sorted(versions: Version[], compare: typeof compareWithClocks = compareWrites): Siblings {
+  return versions.length < 2 ? versions : versions.sort(compare);
+}
+
+/** The order of `vector-clock` mode, in which versions with one dot can differ in their clocks. */
+function compareWithClocks(a: Version, b: Version): number {
+  return compareDots(a.dot, b.dot) ||
+    compareText(JSON.stringify(a.clock), JSON.stringify(b.clock)) || compareWrites(a, b);
 }
 
 // Not in the paper: shortening clocks, see "Reaping tombstones" in docs/design.md -----------------
@@ -413,7 +417,7 @@ function withoutForgotten(siblings: Siblings, others: Siblings): Siblings {
 
 function isForgotten(version: Version, others: Siblings): boolean {
   for (const other of others) {
-    if (sameDot(other.dot, version.dot) && pastOf(other) < pastOf(version)) return true;
+    if (isSameWrite(other, version) && pastOf(other) < pastOf(version)) return true;
   }
   return false;
 }
