@@ -81,6 +81,8 @@ export interface ReplicaStats {
   readonly antiEntropy: AntiEntropyState;
   /** Up to 100 keys that had at least `siblingsWarn` siblings after their last change here. */
   readonly crowdedKeys: readonly string[];
+  /** Up to 100 keys that had two versions under one dot after their last change here. */
+  readonly twinKeys: readonly string[];
   readonly counters: Readonly<Counters>;
 }
 

@@ -312,6 +312,7 @@ export class Replica {
       peers: this.peerHealth(),
       antiEntropy: this.parts.antiEntropy.state,
       crowdedKeys: this.completions.crowdedKeys(),
+      twinKeys: this.completions.twinKeys(),
       counters: { ...counters },
     };
   }

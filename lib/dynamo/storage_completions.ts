@@ -6,10 +6,12 @@ import type { Parts } from "./parts.ts";
 import type { StorageCompletion } from "./records/record_changes.ts";
 import { refusal } from "./types/errors.ts";
 import type { NodeId } from "./types/ids.ts";
+import { twinDotsIn } from "./versions/twins.ts";
 import { valuesOf } from "./versions/versions.ts";
 
 export class StorageCompletions {
   private readonly siblingWatch: SiblingWatch;
+  private readonly twinWatch = new SiblingWatch(1);
 
   constructor(private readonly node: NodeContext, private readonly parts: Parts) {
     this.siblingWatch = new SiblingWatch(node.config.siblingsWarn);
@@ -18,6 +20,11 @@ export class StorageCompletions {
   /** Returns up to 100 keys that had at least `siblingsWarn` siblings after their last change. */
   crowdedKeys(): string[] {
     return this.siblingWatch.keys();
+  }
+
+  /** Returns up to 100 keys that had two versions under one dot after their last change. */
+  twinKeys(): string[] {
+    return this.twinWatch.keys();
   }
 
   handle(completions: readonly StorageCompletion[]): void {
@@ -31,7 +38,7 @@ export class StorageCompletions {
           this.onReadFailed(completion);
           break;
         case "storing":
-          this.parts.writes.onStoring(completion.conversation, completion.siblings);
+          this.parts.writes.onStoring(completion);
           break;
         case "changed":
           this.onChanged(completion);
@@ -100,6 +107,10 @@ export class StorageCompletions {
     // The `siblings` observation counts only values, because a read shows clients no tombstones.
     const values = valuesOf(siblings).length;
     if (values > 1) out.emit({ type: "siblings", key, count: values });
+    // In the other modes, an actor can issue a dot again without any fault.
+    const twins = twinDotsIn(this.node.versioning.isExact ? siblings : []);
+    this.twinWatch.note(key, twins.length);
+    if (twins.length > 0) out.emit({ type: "dot-reused", key });
     const isHandOver = change.kind === "hint-done" || change.kind === "let-go";
     if (!isHandOver && (!("hintFor" in change) || change.hintFor === null)) this.noteForeign(key);
     // The scan for orphaned replicas skips damaged records, so it must run again after a repair.
@@ -119,7 +130,7 @@ export class StorageCompletions {
         if (change.request === null) break;
         if (change.hintFor === null) this.parts.rangeSender.requireUnfenced(key);
         this.parts.handoff.release(change.request);
-        this.node.removal.acknowledge(change.request);
+        this.node.removal.acknowledge(change.request, twins);
         break;
       case "drop":
         this.parts.reaping.answers.onDropped(change.drop, siblings.length === 0 ? key : null);

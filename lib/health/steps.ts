@@ -341,6 +341,9 @@ export const STEPS = {
   "settings-differ": () => "Restart the nodes that differ, one at a time, with equal flags.",
   "many-siblings": () =>
     "Let clients read such a key, merge its values, and put the result with the read's context.",
+  "dot-reused": () =>
+    "Read each such key, merge its values, and put the result with the read's context. Then see " +
+    '"A virtual machine was reverted" in docs/recovery.md.',
   "certificate-expiring": renew("certificate-expiring"),
   "certificate-version-1": () =>
     "Add a new CA to every --ca. Give all nodes certificates from it, with a subjectAltName. Take " +

@@ -28,6 +28,7 @@ export const WARNING_CODES = [
   "other-cluster",
   "claimed",
   "many-siblings",
+  "dot-reused",
   "unknown-variable",
   "certificate-expiring",
   "certificate-expired",

@@ -11,7 +11,7 @@ import { decodedValue } from "./decoded_values.ts";
 import * as g from "./guards.ts";
 
 const CLOCK_ENTRIES_LIMIT = 10_000;
-const SIBLINGS_LIMIT = 20_000;
+export const SIBLINGS_LIMIT = 20_000;
 const KEY_CHARACTERS_LIMIT = 4_096;
 const ACTOR_CHARACTERS_MAX = 256;
 /** Base64 from this length on is validated by decoding it, which is faster than a regex. */

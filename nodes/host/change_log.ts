@@ -8,7 +8,7 @@ import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import { oneSideStep, otherSideCause } from "../../lib/health/restores.ts";
 import { formatSeconds } from "../../lib/text/format.ts";
 import type { NodeLog } from "../system/log.ts";
-import { siblingWarnings } from "./fitness.ts";
+import { siblingWarnings, twinWarnings } from "./fitness.ts";
 import { lossWarnings, ownLosses } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";
 
@@ -79,7 +79,8 @@ type Condition =
   | "restore-missed"
   | "restore-mixed"
   | "transfers"
-  | "siblings";
+  | "siblings"
+  | "twins";
 
 export class ChangeLog {
   /** The start time of each condition whose beginning was logged and that has not ended. */
@@ -181,7 +182,11 @@ export class ChangeLog {
       const peers = waitingFor.join(", ");
       this.begin("unconfirmed", `reads do not use the disk yet: the node waits for ${peers}`);
     }
-    const [crowded] = siblingWarnings(this.node.config, replica.stats().crowdedKeys, true);
+    const { crowdedKeys, twinKeys } = replica.stats();
+    const [twins] = twinWarnings(twinKeys, true);
+    if (twins === undefined) this.end("twins", "no key has two versions under one dot any more");
+    else this.begin("twins", twins.text);
+    const [crowded] = siblingWarnings(this.node.config, crowdedKeys, true);
     if (crowded !== undefined) {
       this.crowdedAt = uptimeMs;
       this.begin("siblings", crowded.text);

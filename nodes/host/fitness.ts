@@ -54,6 +54,14 @@ export function siblingWarnings(
   return [{ code: "many-siblings", text }];
 }
 
+export function twinWarnings(keys: readonly string[], namesKeys: boolean): Warning[] {
+  if (keys.length === 0) return [];
+  const count = plural(keys.length, "key has", "keys have");
+  const text = `${count} two versions under one dot${forExample(keys, namesKeys)}. A machine was ` +
+    "probably put back to a snapshot with its memory";
+  return [{ code: "dot-reused", text }];
+}
+
 /**
  * Returns the reason why the members that are `up` cannot meet the default quorums for some key, or
  * null if they can for all keys. Members that are `refilling` take writes, but their disks are not

@@ -23,7 +23,7 @@ import { RpcServer } from "../rpc/server.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import { DurableMembership } from "./durable_membership.ts";
 import { EventStream } from "./event_stream.ts";
-import { copyWarnings, lostRecordWarnings, siblingWarnings } from "./fitness.ts";
+import { copyWarnings, lostRecordWarnings, siblingWarnings, twinWarnings } from "./fitness.ts";
 import { Host } from "./host.ts";
 import { KeyLimit } from "./key_limit.ts";
 import { KvGate } from "./kv_gate.ts";
@@ -319,6 +319,7 @@ export class NodeService {
    */
   warnings(namesKeys: boolean): Warning[] {
     const { replica, config } = this;
+    const { crowdedKeys, twinKeys } = replica.stats();
     return [
       ...this.storageWarnings,
       ...lossWarnings(ownLosses(replica)),
@@ -330,7 +331,8 @@ export class NodeService {
       ...this.contacts.warnings,
       ...this.reachability.warnings,
       ...this.transfers.warnings,
-      ...siblingWarnings(config, replica.stats().crowdedKeys, namesKeys),
+      ...siblingWarnings(config, crowdedKeys, namesKeys),
+      ...twinWarnings(twinKeys, namesKeys),
     ];
   }
 

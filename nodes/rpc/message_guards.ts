@@ -21,7 +21,7 @@ import type {
 import type { Caveat, KeyDigest, KeyPlace } from "../../lib/dynamo/types/records.ts";
 import { decodeNumbers } from "../../lib/dynamo/util/vlq.ts";
 import * as g from "../codec/guards.ts";
-import { ID, KEY, SIBLINGS } from "../codec/record_guards.ts";
+import { DOT, ID, KEY, SIBLINGS, SIBLINGS_LIMIT } from "../codec/record_guards.ts";
 import { CLIENT_REPLY, CLIENT_REQUEST } from "./forward_guards.ts";
 import type { BriefReply, GetRequest, Omission } from "./known_values.ts";
 import {
@@ -175,7 +175,7 @@ const RESULT = g.variants<Result, "status">("status", {
     doubt: g.optional(g.openName<Caveat>()),
     omitted: g.optional(g.list(g.tuple<Omission>([g.COUNT, g.COUNT]))),
   }),
-  stored: g.object({}),
+  stored: g.object({ twins: g.optional(g.list(DOT, SIBLINGS_LIMIT)) }),
   slice: g.object({
     entries: g.list(g.tuple([KEY, SIBLINGS])),
     end: g.nullable(POSITION),

@@ -23,6 +23,8 @@ export const LOG_EVENTS = [
     .flatMap((condition) => [`${condition}-began`, `${condition}-ended`] as const),
   "doubt-began",
   "doubt-ended",
+  "twins-began",
+  "twins-ended",
   "outdated-began",
   "restore-began",
   "restore-ended",

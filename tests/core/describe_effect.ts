@@ -81,6 +81,8 @@ function describeObservation(observation: Observation): string {
     case "disk-outdated":
       return "its disk is older than the last reaping: " +
         (observation.refillable ? "it is set aside" : "no other owner can refill it");
+    case "dot-reused":
+      return `two versions under one dot: ${observation.key}`;
     case "reverted":
       return "it was reverted with its memory: it starts again";
     case "caught-up":

@@ -72,6 +72,8 @@ const EXPLANATIONS: Readonly<Record<Code, string>> = {
   "settings-differ": "The members do not all run with the same settings.",
   "many-siblings": "Some keys have many siblings, usually because clients put them without a " +
     "context.",
+  "dot-reused": "Some keys have two versions under one dot, because a machine was " +
+    "[reverted with its memory](recovery.md#a-virtual-machine-was-reverted).",
   "certificate-expiring": "A member's [certificate](security.md#tls) will expire soon.",
   "certificate-version-1": "A member's certificate is of X.509 version 1, so " +
     "[a false server can use a copy of it](security.md#tls-holes-in-deno-296).",

@@ -292,6 +292,8 @@ export function describe(event: ProtocolEvent): { kind: FeedKind; text: string }
         text: "runs on a backup from before the last reaping: " +
           (event.refillable ? "it is set aside and refilled" : "no other owner can refill it"),
       };
+    case "dot-reused":
+      return { kind: "node", text: `holds two versions of '${event.key}' under one dot` };
     case "reverted":
       return { kind: "node", text: "was put back to a snapshot with its memory, and starts again" };
     case "caught-up":

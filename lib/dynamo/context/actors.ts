@@ -32,8 +32,8 @@ export class Actors {
   }
 
   /**
-   * Retires all actors created so far. Called when the disk fails to store a write that may already
-   * have been sent or acknowledged: other nodes may then hold a dot that this disk lacks.
+   * Retires all actors created so far. Called when other nodes may hold a dot that this disk
+   * lacks, as when the disk fails to store a write that may already have been sent or acknowledged.
    */
   onSentLost(): void {
     this.retired = this.drawn;

@@ -19,6 +19,7 @@ import type { Outbox } from "../outbox.ts";
 import type { ClientReply } from "../types/client_messages.ts";
 import { type DynamoError, refusal } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
+import type { Dot } from "../versions/clock.ts";
 import type { Membership } from "./membership.ts";
 
 interface RemovalOwner {
@@ -100,10 +101,11 @@ export class Removal {
    * Tells a peer that its record is stored, unless `whyRefused` gives an error. The peer's call was
    * checked on arrival, but news of a removal can arrive during the disk write.
    */
-  acknowledge(request: number): void {
+  acknowledge(request: number, twins: readonly Dot[]): void {
     const { out } = this.node;
     const error = this.whyRefused(out.askerOf(request));
-    out.respond(request, error === null ? { status: "stored" } : { status: "error", error });
+    if (error !== null) return out.respond(request, { status: "error", error });
+    out.respond(request, twins.length === 0 ? { status: "stored" } : { status: "stored", twins });
   }
 
   /**

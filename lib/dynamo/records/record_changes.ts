@@ -6,6 +6,7 @@ import type { TreeHash } from "../repair/merkle.ts";
 import type { DynamoError } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { Caveat, StoredRecord } from "../types/records.ts";
+import type { Dot } from "../versions/clock.ts";
 import type { CausalContext, Siblings } from "../versions/versions.ts";
 
 export type Change =
@@ -105,7 +106,12 @@ export type StorageCompletion =
     readonly unreadable: boolean;
   }
   /** The disk has begun to store a write, and the coordinator may already send it to replicas. */
-  | { readonly kind: "storing"; readonly conversation: number; readonly siblings: Siblings }
+  | {
+    readonly kind: "storing";
+    readonly conversation: number;
+    readonly siblings: Siblings;
+    readonly dot: Dot | undefined;
+  }
   | {
     readonly kind: "changed";
     /** True if the record is only a placeholder for a damaged record of which no copy was found. */
@@ -115,6 +121,8 @@ export type StorageCompletion =
     readonly siblings: Siblings;
     /** The context to return to the client of a write; null for any other change. */
     readonly context: CausalContext | null;
+    /** The dot of the version that a write has made. */
+    readonly dot?: Dot | undefined;
   }
   | {
     readonly kind: "change-failed";

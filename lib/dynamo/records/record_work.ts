@@ -6,7 +6,7 @@ import { type Position, positionOf } from "../ring/position.ts";
 import type { DynamoError } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { HintChange, StoredRecord } from "../types/records.ts";
-import type { Actor } from "../versions/clock.ts";
+import type { Actor, Dot } from "../versions/clock.ts";
 import type { CausalContext, Siblings } from "../versions/versions.ts";
 import type { Change, StorageCompletion } from "./record_changes.ts";
 
@@ -16,6 +16,8 @@ export interface Applied {
   readonly change: Change;
   readonly context: CausalContext | null;
   readonly refusal: DynamoError | null;
+  /** The dot of the version that a write has made. */
+  readonly dot?: Dot;
 }
 
 /** The state of one key's changes in progress. With the phase `idle`, the key has none. */
@@ -85,9 +87,10 @@ export function deliveredBy(applied: readonly Applied[]): NodeId[] {
 /** Returns the applied changes' outcomes, once they are on disk or need no disk write. */
 export function settle(work: Work): StorageCompletion[] {
   const { key, record, applied } = work;
-  return applied.map(({ change, context, refusal }): StorageCompletion =>
+  const { siblings, isLost } = record;
+  return applied.map(({ change, context, refusal, dot }): StorageCompletion =>
     refusal === null
-      ? { kind: "changed", change, key, siblings: record.siblings, context, isLost: record.isLost }
+      ? { kind: "changed", change, key, siblings, context, dot, isLost }
       : { kind: "change-failed", change, key, error: refusal }
   );
 }
@@ -133,17 +136,17 @@ export function outcomesAhead(work: Work, failure: StoreFailure | null): Storage
   const completions: StorageCompletion[] = [];
   const hasBuffered = applied.some(isBuffered);
   if (hasBuffered) {
-    for (const { change, context } of applied.filter(isBuffered)) {
-      completions.push({ kind: "changed", change, key, siblings, context });
+    for (const { change, context, dot } of applied.filter(isBuffered)) {
+      completions.push({ kind: "changed", change, key, siblings, context, dot });
     }
     work.applied = applied.filter((each) => !isBuffered(each));
   }
   work.buffered = hasBuffered ? siblings : NO_SIBLINGS;
   // The key's writes are stored in one record, so they are sent to peers together or not at all.
   if (failure === null || applied.some(({ change }) => isLastResort(change))) {
-    for (const { change, refusal } of work.applied) {
+    for (const { change, refusal, dot } of work.applied) {
       if (change.kind !== "write" || refusal !== null) continue;
-      completions.push({ kind: "storing", conversation: change.conversation, siblings });
+      completions.push({ kind: "storing", conversation: change.conversation, siblings, dot });
     }
   }
   work.sent = completions.length > 0 ? siblings : NO_SIBLINGS;

@@ -92,7 +92,7 @@ export class VersionChanges {
     if (refusal !== null) return { change, context: null, refusal };
     const after = withSiblings(record, result.siblings, actor);
     work.record = change.hintFor === null ? after : withHint(after, change.hintFor, out.now);
-    return { change, context: result.context, refusal: null };
+    return { change, context: result.context, refusal: null, dot: result.version.dot };
   }
 
   /** Returns this node's name in the write's clock: the key's earlier one if safe, or a new one. */

@@ -20,6 +20,7 @@ import type { DynamoError } from "../types/errors.ts";
 import type { Guarding } from "../types/guards.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import { assert } from "../util/assert.ts";
+import type { Dot } from "../versions/clock.ts";
 import type { CausalContext, Siblings } from "../versions/versions.ts";
 import { ReplicaResponses } from "./replica_responses.ts";
 import type { ResolvedOptions } from "./request_options.ts";
@@ -34,6 +35,8 @@ export class PutCoordinator {
   replyContext: CausalContext | null = null;
   /** The key's siblings after the write, as sent to the replicas. Empty until sending begins. */
   siblings: Siblings = [];
+  /** The dot of the write's version. Undefined until sending begins. */
+  dot: Dot | undefined = undefined;
   /** The error of the coordinator's own disk write, if the put goes on without it; else null. */
   ownError: DynamoError | null = null;
   /** When the client was answered, with success or an error. Null until then. */

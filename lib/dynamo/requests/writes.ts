@@ -12,7 +12,7 @@ import type { DeleteRequest, PutRequest } from "../types/client_messages.ts";
 import { type DynamoError, refusal } from "../types/errors.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
-import type { CausalContext, Siblings } from "../versions/versions.ts";
+import { type CausalContext, sameDot } from "../versions/versions.ts";
 import { mustCoordinate } from "./disk_limits.ts";
 import { PutCoordinator } from "./put_coordinator.ts";
 import { reasonOf, writeFailure } from "./quorum_failures.ts";
@@ -112,25 +112,30 @@ export class Writes {
   }
 
   /** Sends a write to the other replicas while this node's disk is still storing it. */
-  onStoring(id: number, siblings: Siblings): void {
-    const conversation = this.node.conversations.find(id, PutCoordinator);
-    if (conversation !== undefined) this.spread(conversation, conversation.coordinator, siblings);
+  onStoring(write: StorageCompletion & { kind: "storing" }): void {
+    const conversation = this.node.conversations.find(write.conversation, PutCoordinator);
+    if (conversation !== undefined) this.spread(conversation, conversation.coordinator, write);
   }
 
   /** Counts the coordinator's own commit, and sends the record to the replicas if not yet sent. */
-  onChanged({ siblings, context }: StorageCompletion & { kind: "changed" }, id: number): void {
+  onChanged(write: StorageCompletion & { kind: "changed" }, id: number): void {
     const conversation = this.node.conversations.find(id, PutCoordinator);
     if (conversation === undefined) return;
     const put = conversation.coordinator;
-    put.replyContext = context;
+    put.replyContext = write.context;
     put.addAck(this.node.self, this.node.out.now);
-    if (put.siblings.length === 0) this.spread(conversation, put, siblings);
+    if (put.siblings.length === 0) this.spread(conversation, put, write);
     this.onProgress(conversation, put);
   }
 
   /** Sends the record to the other replicas; if sloppy, usually to the first N healthy nodes. */
-  private spread(conversation: Conversation, put: PutCoordinator, siblings: Siblings): void {
-    put.siblings = siblings;
+  private spread(
+    conversation: Conversation,
+    put: PutCoordinator,
+    write: StorageCompletion & { kind: "storing" | "changed" },
+  ): void {
+    put.siblings = write.siblings;
+    put.dot = write.dot;
     // With `buffered` durability, the first peer must commit before it acknowledges. The other
     // peers may acknowledge from memory (SOSP 2007, section 6.1).
     let mayBuffer = false;
@@ -185,12 +190,30 @@ export class Writes {
 
   onReply(conversation: Conversation, put: PutCoordinator, from: NodeId, reply: PeerReply): void {
     const { now } = this.node.out;
+    if (reply.status === "stored" && reply.twins?.some((dot) => put.dot && sameDot(dot, put.dot))) {
+      return this.onTwin(conversation, put, from);
+    }
     if (reply.status === "stored") put.addAck(from, now);
     else {
       put.addFailure(from, reasonOf(reply), now);
       this.replace(conversation, put, from);
     }
     this.onProgress(conversation, put);
+  }
+
+  /**
+   * Fails a write under whose dot a replica has another version (`versions/twins.ts`). The replica
+   * keeps both, but a client that has read only the other one can replace both. A stand-in would
+   * lack the other version, and so only hide the problem. The actor's next dots may be taken too,
+   * so this node retires its actors.
+   */
+  private onTwin(conversation: Conversation, put: PutCoordinator, from: NodeId): void {
+    const { actors, out, self } = this.node;
+    actors.onSentLost();
+    const message = `${from} has another version of '${put.key}' under the dot of this write: ` +
+      `the machine of ${self} may have been put back to a snapshot`;
+    put.addFailure(from, message, out.now);
+    this.refuse(conversation, put, { code: "recovering", message, definite: false });
   }
 
   onCallFailed(conversation: Conversation, put: PutCoordinator, to: NodeId, reason: string): void {

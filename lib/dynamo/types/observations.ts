@@ -29,6 +29,8 @@ export type Observation =
   | { readonly type: "forward"; readonly key: string; readonly to: NodeId }
   | { readonly type: "read-repair"; readonly key: string; readonly to: NodeId }
   | { readonly type: "siblings"; readonly key: string; readonly count: number }
+  /** A change has left the key's record with two versions under one dot (`versions/twins.ts`). */
+  | { readonly type: "dot-reused"; readonly key: string }
   | { readonly type: "silent"; readonly peer: NodeId; readonly key: string }
   | {
     readonly type: "call-failed";

@@ -11,6 +11,7 @@ import type { MembershipDifference, PartDigests } from "../membership/membership
 import type { MembershipState } from "../membership/membership_state.ts";
 import type { TreeHash, TreeNode } from "../repair/merkle.ts";
 import type { Position } from "../ring/position.ts";
+import type { Dot } from "../versions/clock.ts";
 import type { Siblings } from "../versions/versions.ts";
 import type { ClientReply, ClientRequest, ErrorReply } from "./client_messages.ts";
 import type { DoubtRecord, MissingDisk } from "./doubt.ts";
@@ -320,7 +321,11 @@ export type PeerReply =
      */
     readonly doubt?: Caveat;
   }
-  | { readonly status: "stored" }
+  | {
+    readonly status: "stored";
+    /** For `replica.put`, the dots under which the callee holds two versions; absent if none. */
+    readonly twins?: readonly Dot[];
+  }
   | SliceReply
   /** Answers `key.lookup` with the keys that the callee holds at the position. */
   | { readonly status: "found"; readonly keys: readonly string[] }

@@ -73,7 +73,7 @@ function copyOfReply<R extends Reply>(reply: R): R;
 function copyOfReply(reply: Reply): Reply {
   switch (reply.status) {
     case "stored":
-      return { ...reply };
+      return reply.twins === undefined ? { ...reply } : plainCopy(reply);
     case "record":
       return { ...reply, siblings: copiesOf(reply.siblings, copyOfVersion) };
     case "forwarded":
