@@ -164,6 +164,7 @@ const PARAMS: g.Variants<Params, "method"> = {
   }),
   "forward": g.object({
     requestId: g.textOfLength(0, 256),
+    stampUs: g.optional(g.COUNT),
     request: CLIENT_REQUEST,
     ringVersion: g.TEXT,
   }),

@@ -138,6 +138,7 @@ export function rankCoordinators(
  * may be a refusal. `waiting` holds the ids of the peer requests that wait for that outcome.
  */
 interface Known {
+  readonly stampUs: Micros | undefined;
   readonly waiting: number[];
   reply: ClientReply | null;
 }
@@ -190,11 +191,14 @@ export class KnownForwards {
     return this.count;
   }
 
-  admit(requestId: string, peerRequest: number): ForwardDecision {
+  admit(requestId: string, peerRequest: number, stampUs?: Micros): ForwardDecision {
     const sequence = sequenceOf(requestId);
     const sender = this.senderOf(requestId);
     const known = sender?.known.get(sequence);
     if (known !== undefined) {
+      if (this.out.guard("forward-id-reused", known.stampUs !== stampUs)) {
+        return refused("too-late", `The id ${requestId} was already used for another write`);
+      }
       const { reply } = known;
       if (reply !== null) return { kind: "answered", reply: { status: "forwarded", reply } };
       known.waiting.push(peerRequest);
@@ -214,7 +218,7 @@ export class KnownForwards {
       sender.refusedTo = sequence;
       return refused("overloaded", "This node remembers as many forwarded writes as it may");
     }
-    sender.known.set(sequence, { waiting: [peerRequest], reply: null });
+    sender.known.set(sequence, { stampUs, waiting: [peerRequest], reply: null });
     this.count++;
     assert(this.count <= this.countMax, "forwards remembered stay within their bound", this.count);
     return { kind: "new" };

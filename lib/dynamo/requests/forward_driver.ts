@@ -91,6 +91,7 @@ export class ForwardDriver {
     this.node.calls.send(conversation, node, {
       method: "forward",
       requestId: forward.requestId,
+      ...(forward.request.method === "get" ? {} : { stampUs: forward.startedAt }),
       request: { ...forward.request, timeoutMs },
       ringVersion: this.node.ring.version,
     }, timeoutMs);
@@ -211,7 +212,7 @@ export class ForwardDriver {
   private admit(
     id: number,
     from: NodeId,
-    { request, requestId }: RequestOf<"forward">,
+    { request, requestId, stampUs }: RequestOf<"forward">,
   ): Origin | null {
     const { node } = this;
     const invalid = validateRequest(request, node.config);
@@ -225,7 +226,8 @@ export class ForwardDriver {
       node.out.refuse(id, error);
       return null;
     }
-    const origin = this.admitWrite(id, requestId, resolveOptions(request, node.config).timeoutMs);
+    const { timeoutMs } = resolveOptions(request, node.config);
+    const origin = this.admitWrite(id, requestId, timeoutMs, stampUs);
     if (origin === null) return null;
     const error = this.whyRefused(from, request.key);
     if (error === null) return origin;
@@ -253,9 +255,14 @@ export class ForwardDriver {
     }
   }
 
-  private admitWrite(id: number, requestId: string, timeoutMs: number): Origin | null {
+  private admitWrite(
+    id: number,
+    requestId: string,
+    timeoutMs: number,
+    stampUs: Micros | undefined,
+  ): Origin | null {
     const { node } = this;
-    const admission = node.forwards.admit(requestId, id);
+    const admission = node.forwards.admit(requestId, id, stampUs);
     if (admission.kind === "answered") node.out.respond(id, admission.reply);
     if (admission.kind !== "new") return null;
     const at = node.out.now + LIFETIME_TIMEOUTS * timeoutMs * MICROS_PER_MS;

@@ -17,6 +17,8 @@ export const GUARDS = [
   "actor-unseen",
   /** Keeps a late duplicate of a forwarded write from being carried out a second time. */
   "forward-forgotten",
+  /** Keeps a write that a reverted machine forwards from getting the reply of an earlier write. */
+  "forward-id-reused",
   /** Keeps a second coordinator from repeating a write that the first may have received. */
   "forward-unsure",
   /** Keeps a second coordinator from repeating a write that a failing disk may have kept. */

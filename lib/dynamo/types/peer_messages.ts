@@ -298,6 +298,11 @@ export type Question =
      *   is not definite if the callee has forgotten this write or a later one of the caller's boot.
      */
     readonly requestId: string;
+    /**
+     * For a write, the caller's time when the request began, in µs. A machine that was reverted with
+     * its memory uses ids again. The callee refuses a write whose id it knows with another stamp.
+     */
+    readonly stampUs?: number | undefined;
     readonly request: ClientRequest;
     /** The caller's `Ring.version`. Traces show it, and the callee does not read it. */
     readonly ringVersion: string;
