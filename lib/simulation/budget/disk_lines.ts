@@ -201,12 +201,17 @@ export function reapingForgotten({ key }: RingPoint, { news, record }: Evidence)
     const missed = reapings.filter((each) => each.at > dataFrom && each.at <= at);
     if (missed.length === 0) return [];
     // A backup without an era cannot be recognised as outdated, so its node never has to know.
-    const reaping = news.eraFact(news.mustHaveSavedEra(node, backupAt) ? missed : []);
+    const isRevert = news.reverts.includes(rollback);
+    const hasEra = isRevert
+      ? news.wasInStep(node, backupAt)
+      : news.mustHaveSavedEra(node, backupAt);
+    const reaping = news.eraFact(hasEra ? missed : []);
     // A peer that answers the node and has missed the reaping too may copy the deleted value. That
     // copy stays when the rollback is noticed, so these overruns never end.
-    const copied = news.unawarePeriods(rollback, reaping, "wait-and-answer").map(({ from }) => ({
-      from,
-    }));
+    // A reverted node waits for no answer, so any node that may have missed the reaping counts.
+    const copied = news.unawarePeriods(rollback, reaping, "wait-and-answer")
+      .filter((period) => !isRevert || news.mayAnyPeerLack(reaping, node, period))
+      .map(({ from }) => ({ from }));
     return [...news.unawarePeriods(rollback, reaping), ...copied];
   });
   // A node that has left may be admitted again by a member that has not heard of the leave. The

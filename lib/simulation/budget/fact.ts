@@ -92,6 +92,7 @@ export class FactReplay {
         break;
       case "swap":
         this.forget(node, at);
+        this.rounds.set(node, []);
         // A backup brings back the membership that the node knew when the backup was made.
         if (this.aboutDisk === undefined && this.fact.isKnownTo(node, backupAt - 1)) {
           this.learn(node, at);

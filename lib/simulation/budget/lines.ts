@@ -16,6 +16,7 @@ import {
   rangeTakenTwice,
   removedUnaware,
 } from "./membership_lines.ts";
+import { revertUnnoticed } from "./revert_line.ts";
 
 /**
  * Every line of the budget, by the name under which its excuses are reported. If several lines
@@ -27,6 +28,7 @@ export const LINES = {
   "range-taken-twice": rangeTakenTwice,
   "owners-forgotten": ownersForgotten,
   "backup-unnoticed": backupUnnoticed,
+  "revert-unnoticed": revertUnnoticed,
   "reaping-forgotten": reapingForgotten,
   "removed-unaware": removedUnaware,
   "fence-lost": fenceLost,

@@ -36,6 +36,7 @@ import {
   type Period,
   type Source,
 } from "./fact.ts";
+import { revertFact } from "./reverts.ts";
 
 type Kind = LogEntry["kind"];
 
@@ -57,6 +58,8 @@ type ServesAfter = "wait" | "wait-and-answer" | "wait-or-answer";
 export class News {
   /** The swaps that gave a node an older copy of its disk. */
   readonly rollbacks: readonly LogEntry[];
+  /** The rollbacks in which a running process went back with its disk. */
+  readonly reverts: readonly LogEntry[];
   /** The periods from each order to remove a node until that node joins again. */
   readonly removals: readonly (Period & LogEntry)[];
   /**
@@ -79,6 +82,7 @@ export class News {
     this.saveOutages = saveOutagesOf(scenario);
     this.byKind = Map.groupBy(log, ({ kind }) => kind);
     this.rollbacks = this.entriesOf("swap").filter(({ diskAt }) => diskAt !== undefined);
+    this.reverts = log.filter((_, i) => log[i + 1]?.kind === "revert");
     this.removals = this.entriesOf("removal")
       .map((each) => ({ ...each, from: each.at, to: this.nextTimeOf("join", each.node, each.at) }));
     this.absences = scenario.faults.flatMap((fault) => {
@@ -178,6 +182,11 @@ export class News {
       const from = this.servesFrom(swap, life.from, servesAfter);
       return { from, to: Math.min(fact.knownFrom(node, from), life.to, nextSwapAt) };
     });
+    if (this.reverts.includes(swap)) {
+      // A reverted process does not start, so it waits for no peer.
+      const endsAt = Math.min(this.nextTimeOf("start", node, swap.at), nextSwapAt);
+      periods.unshift({ from: swap.at, to: Math.min(fact.knownFrom(node, swap.at), endsAt) });
+    }
     return periods.filter(({ from, to }) => from < to);
   }
 
@@ -222,9 +231,21 @@ export class News {
    */
   unnoticedPeriods(swap: LogEntry, servesAfter: ServesAfter = "wait"): Period[] {
     if (swap.diskAt === undefined) return [];
-    const fact = this.facts.get(swap) ?? this.laterDiskFact(swap, swap.diskAt);
+    return this.unawarePeriods(swap, this.rollbackFact(swap, swap.diskAt), servesAfter);
+  }
+
+  /** Returns the time from which the node of `revert` must know of that revert, or infinity. */
+  revertKnownFrom(revert: LogEntry): number {
+    return this.rollbackFact(revert, revert.diskAt ?? revert.at).knownFrom(revert.node, revert.at);
+  }
+
+  private rollbackFact(swap: LogEntry, copiedAt: number): Fact {
+    const fact = this.facts.get(swap) ??
+      (this.reverts.includes(swap)
+        ? revertFact(swap, this.log, this.scenario)
+        : this.laterDiskFact(swap, copiedAt));
     this.facts.set(swap, fact);
-    return this.unawarePeriods(swap, fact, servesAfter);
+    return fact;
   }
 
   /**
@@ -308,6 +329,28 @@ export class News {
       const allAnsweredAt = Math.max(from, ...answerTimes);
       return { node, from, to: Math.min(to, confirmation?.at ?? to, allAnsweredAt) };
     });
+  }
+
+  /**
+   * True if a round of gossip before the time `at` must have shown the node to be in step with all
+   * members (`Recovery.wasInStep`): since the cluster's last change, news of every other node has
+   * had time to reach it. Adaptive gossip changes the nodes' states all the time.
+   */
+  wasInStep(node: NodeId, at: number): boolean {
+    const changedAt = this.log.findLast((each) => each.at < at && each.kind !== "round")?.at ?? 0;
+    const started = new Set(this.entriesOf("start").map((each) => each.node));
+    return !this.scenario.config.adaptiveGossip && !isDuring(this.absences, node, at) &&
+      [...started].every((id) =>
+        this.eraFact([{ node: id, at: changedAt }]).isKnownTo(node, at - 1)
+      );
+  }
+
+  /** True if a running peer of the node need not know the fact at some time of the period. */
+  mayAnyPeerLack(fact: Fact, node: NodeId, { from, to }: Period): boolean {
+    return this.entriesOf("start").some(({ node: peer, at }) =>
+      peer !== node && at < to &&
+      (!fact.isKnownTo(peer, from) || this.nextTimeOf("swap", peer, from) < to)
+    );
   }
 
   /**

@@ -145,6 +145,8 @@ export interface Finding extends Omit<Violation, "checker"> {
    * - `doubt`: a doubt was missing, ended early or was ignored, or "Healthy" came too soon.
    * - `false-doubt`: a doubt arose without a cause.
    * - `vacancy`: a write had too few distinct copies while its range had fewer than N owners.
+   * - `dot-reused`: one dot stands for two writes, or one write has two dots.
+   * - `unstored`: a node has acknowledged a write that it had not stored.
    */
   readonly rule?:
     | "quorum-reads"
@@ -156,7 +158,9 @@ export interface Finding extends Omit<Violation, "checker"> {
     | "miscounted"
     | "doubt"
     | "false-doubt"
-    | "vacancy";
+    | "vacancy"
+    | "dot-reused"
+    | "unstored";
   /**
    * The ids of the operations by which the budget judges this finding. Defaults to `operations`.
    */

@@ -20,6 +20,8 @@ import {
 } from "./checker.ts";
 import { hasCommitted } from "./copies.ts";
 
+const NOT_DURABLE = "but was not durable there at that time";
+
 export const honestReplies: Checker = {
   name: "honest-replies",
   about:
@@ -31,7 +33,8 @@ export const honestReplies: Checker = {
       const finding = problemWith(operation, evidence);
       if (finding === null) continue;
       const message = `${labelOf(operation)} ${finding}`;
-      findings.push({ message, key: operation.key, operations: [operation.id] });
+      const rule = finding.endsWith(NOT_DURABLE) ? { rule: "unstored" } as const : {};
+      findings.push({ message, key: operation.key, operations: [operation.id], ...rule });
     }
     return {
       examined: evidence.history.size,
@@ -65,8 +68,8 @@ function unstoredDeletes({ record, scenario, writes }: Evidence): Finding[] {
         return [];
       }
       const message = `${labelOf(deletion)} was acknowledged by ${[...lacking].join(", ")}, ` +
-        "but was not durable there at that time";
-      return [{ message, key, operations: [id] }];
+        NOT_DURABLE;
+      return [{ message, key, operations: [id], rule: "unstored" as const }];
     });
   });
 }
@@ -128,7 +131,5 @@ function validateWrite(operation: Operation, evidence: Evidence): string | null 
   // by design.
   if (operation.kind !== "put" || !isExact(evidence.scenario)) return null;
   const without = distinct.filter((node) => !hasCommitted(operation, node, endedAt, evidence));
-  return without.length === 0
-    ? null
-    : `was acknowledged by ${without.join(", ")}, but was not durable there at that time`;
+  return without.length === 0 ? null : `was acknowledged by ${without.join(", ")}, ${NOT_DURABLE}`;
 }

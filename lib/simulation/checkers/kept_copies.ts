@@ -83,9 +83,10 @@ function needlessSetAsides({ news, record: { setAsides, swaps } }: Evidence): Fi
   const joins = news.entriesOf("join");
   return setAsides.flatMap(({ node, at, erasBehind }) => {
     // A disk can be outdated only after a rollback: the node's own, or another node's while this
-    // node has a new disk.
-    const mayBeOld = news.rollbacks.some((each) => each.at <= at) &&
-      [...swaps, ...joins].some((each) => each.node === node && each.at < at);
+    // node has a new disk. The simulator logs a `reboot` only for a process that was reverted.
+    const mayBeOld = news.nextTimeOf("reboot", node, 0) <= at ||
+      (news.rollbacks.some((each) => each.at <= at) &&
+        [...swaps, ...joins].some((each) => each.node === node && each.at < at));
     // A directory with which its node was removed is set aside at any age.
     if (mayBeOld && (erasBehind >= ERAS_OUTDATED || news.nextTimeOf("removal", node, 0) <= at)) {
       return [];

@@ -41,6 +41,7 @@ function clashes({ record, nodes }: Evidence): Finding[] {
     message: `dot ${dot} of ${key} identifies ${described(first)} and, ` +
       `on ${nodes[node]}, also ${described(second)}`,
     key,
+    rule: "dot-reused",
   }));
 }
 
@@ -49,6 +50,7 @@ function appliedTwice({ record, history }: Evidence): Finding[] {
     message: `${labelOf(history.get(id))} was applied twice, as ${dots[0]} and as ${dots[1]}`,
     key: history.get(id).key,
     operations: [id],
+    rule: "dot-reused",
   }));
 }
 

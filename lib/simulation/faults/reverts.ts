@@ -21,8 +21,8 @@ export interface MachineSnapshot extends Backup {
 /** A task of one process that involves no other machine. */
 type LocalTask = Extract<Task, { kind: "disk" | "arrival" | "renew-disk" | "reboot" }>;
 
-const DISK_ANSWERS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>(
-  ["loaded", "stored", "scanned", "hints-scanned", "storage-failed"],
+const LOCAL_EVENTS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>(
+  ["start", "loaded", "stored", "scanned", "hints-scanned", "storage-failed"],
 );
 
 /** No real machine resumes at the very microsecond of its snapshot, but up to this much later. */
@@ -31,7 +31,6 @@ const RESUME_US_MAX = 999;
 export function takeSnapshot(world: World, original: Machine): MachineSnapshot {
   const machine = original.clone();
   const { index: node, boot, backlog, disk } = machine;
-  if (!machine.isUp || machine.listeningBoot !== boot) return { disk, at: world.now };
   const waiting = backlog.map((each): Task => ({
     kind: "arrival",
     node,
@@ -42,11 +41,12 @@ export function takeSnapshot(world: World, original: Machine): MachineSnapshot {
   const tasks = [...world.waiting, ...world.faults.holds.taken.values(), ...waiting]
     .filter(isLocal)
     .filter((task) => task.node === node && task.boot === boot);
-  return { disk, at: world.now, memory: { machine, tasks } };
+  const isStarting = tasks.some((task) => task.kind === "arrival" && task.event.kind === "start");
+  return { disk, at: world.now, ...machine.isUp && !isStarting && { memory: { machine, tasks } } };
 }
 
 function isLocal(task: Task): task is LocalTask {
-  if (task.kind === "arrival") return DISK_ANSWERS.has(task.event.kind);
+  if (task.kind === "arrival") return LOCAL_EVENTS.has(task.event.kind);
   return task.kind === "disk" || task.kind === "renew-disk" || task.kind === "reboot";
 }
 

@@ -17,7 +17,7 @@ export interface LogEntry {
    * - `start`: its process started.
    * - `swap`: it got another disk.
    * - `revert`: in the swap of the same moment, its process went back with the disk, and runs on.
-   * - `reboot`: it has noticed a revert, and starts again.
+   * - `reboot`: it runs a reverted process, has noticed that its disk is old, and starts again.
    * - `removal`, `join`: `peer` was ordered to remove it, or has admitted it.
    * - `ask`: it sent `peer` a boot check.
    * - `answer`: `peer` answered its boot check in time.

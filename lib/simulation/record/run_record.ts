@@ -152,8 +152,9 @@ export class RunRecord implements Witness {
   storing(node: number, { key, siblings, actor }: StoredRecord): void {
     let first: Descent | undefined;
     for (const version of siblings) {
-      const { dot } = version;
-      if (dot[0] !== actor || typeof this.dots.get(key, dot)?.content === "string") continue;
+      if (version.dot[0] !== actor) continue;
+      const dot = this.nameOf(key, version);
+      if (typeof this.dots.get(key, dot)?.content === "string") continue;
       // After a failed store, its dot is used again for an unrelated version. What was known about
       // the dot is then ignored.
       const known = this.knownOf(key, siblings).map((each, i) =>
@@ -391,7 +392,14 @@ export class RunRecord implements Witness {
   }
 
   private knownOf(key: string, siblings: Siblings): (KnownDot | undefined)[] {
-    return siblings.map(({ dot }) => this.dots.get(key, dot));
+    return siblings.map((version) => this.dots.get(key, this.nameOf(key, version)));
+  }
+
+  /** Returns the version's dot, or another name if that dot stands for a different version. */
+  private nameOf(key: string, version: Version): Dot {
+    const { dot, stampUs } = version;
+    const content = this.dots.get(key, dot)?.content ?? contentOf(version);
+    return content === contentOf(version) ? dot : [`${dot[0]} at ${stampUs}`, dot[1]];
   }
 
   /** Returns the ancestry of the record with these siblings that the node is storing. */
@@ -423,13 +431,14 @@ export class RunRecord implements Witness {
     descent: Descent,
     writer: number | undefined,
   ): void {
-    const { dot } = version;
+    const name = this.nameOf(key, version);
     const content = contentOf(version);
-    const known = this.dots.get(key, dot);
-    if (known === undefined || known.content === null) {
-      this.dots.set(key, dot, { content, writer, first: known?.first ?? descent });
-    } else if (known.content !== content && this.clashes.length < CLASHES_MAX) {
-      this.clashes.push({ key, dot: textOf(dot), node, first: known.content, second: content });
+    const known = this.dots.get(key, name);
+    if (typeof known?.content === "string") return;
+    this.dots.set(key, name, { content, writer, first: known?.first ?? descent });
+    const first = this.dots.get(key, version.dot)?.content ?? content;
+    if (first !== content && this.clashes.length < CLASHES_MAX) {
+      this.clashes.push({ key, dot: textOf(version.dot), node, first, second: content });
     }
   }
 }

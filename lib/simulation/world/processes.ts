@@ -96,7 +96,7 @@ export class Processes {
    */
   renewDisk(machine: Machine, boot: number): void {
     if (!machine.isUp || machine.boot !== boot) return;
-    this.stop(machine, 0);
+    this.stopOnReport(machine);
     const era = machine.disk.document?.state.era ?? 0;
     this.world.driver.witness?.setAside?.(machine.index, era, this.world.now);
     machine.wipe(this.diskWatcher(machine));
@@ -110,10 +110,15 @@ export class Processes {
   reboot(machine: Machine, boot: number): void {
     if (!machine.isUp || machine.boot !== boot) return;
     if (!machine.isReverted) throw new Error(`Node ${machine.id} reports a revert, but had none`);
-    const { driver: { witness }, now } = this.world;
-    witness?.faults?.entries.push({ kind: "reboot", node: machine.id, at: now });
-    this.stop(machine, 0);
+    this.stopOnReport(machine);
     this.start(machine);
+  }
+
+  /** Ends a process that has reported that it must not go on with its disk as it is. */
+  private stopOnReport(machine: Machine): void {
+    const { driver: { witness }, now: at } = this.world;
+    if (machine.isReverted) witness?.faults?.entries.push({ kind: "reboot", node: machine.id, at });
+    this.stop(machine, 0);
   }
 
   /** Returns the disk operations that the process has in progress, in the order of their starts. */
