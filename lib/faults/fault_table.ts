@@ -234,7 +234,7 @@ export const FAULTS = {
     destroys: true,
     symptom: null,
     simulatorOnly: "a process cannot be put back to an earlier state of its memory",
-    drawn: { scattered: "on-request", ownCode: "never" },
+    drawn: { scattered: "churn", ownCode: "never" },
     checks: { writeable: "excused", excusesSilence: true, excusesSlowRefill: true },
   },
   "disk-slow": {

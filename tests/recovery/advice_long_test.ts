@@ -18,7 +18,7 @@ const IN_SIMULATOR = [
 const PLAIN = "http://127.0.0.1";
 /** Anti-entropy is made rare, as it would clear some findings before the operator does. */
 const NO_REPAIR = { "anti-entropy-interval-ms": 600_000 };
-const followed = new Set([...IN_SIMULATOR, "restore-apart", "restore-name-used"]);
+const followed = new Set([...IN_SIMULATOR, "restore-apart", "restore-name-used", "dot-reused"]);
 
 /**
  * Declares a test in which one cluster goes through the stories in turn. A story has a name, a

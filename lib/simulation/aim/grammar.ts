@@ -30,7 +30,7 @@ function weighted<T extends string>(weights: Partial<Record<T, number>>): T[] {
 
 const STOPS = { crash: 2, kill: 1, pause: 1, partition: 1, restart: 1 };
 const DISK_FAULTS = { "disk-failing": 2, "disk-full": 2, "key-limit": 1, "disk-slow": 1 };
-const LOSSES = { wipe: 2, restore: 3, revert: 0, unmount: 2, "disk-corrupt": 2 };
+const LOSSES = { wipe: 2, restore: 3, revert: 2, unmount: 2, "disk-corrupt": 2 };
 const CHANGES = { join: 2, leave: 1, remove: 2, replace: 1 };
 const NOISE = {
   loss: 1,
@@ -91,6 +91,7 @@ const FOLLOW_UPS: Partial<Record<Disruption, Family>> = {
   unmount: ["accept-loss", "remove"],
   wipe: ["unmount", "accept-loss", "restart", "disk-failing"],
   restore: ["restart", "kill"],
+  revert: ["restart", "partition"],
   "disk-corrupt": ["leave", "restart"],
 };
 

@@ -20,9 +20,10 @@ import { drawKnobs } from "../scenario/swarm_knobs.ts";
 import { MOVE_RACES } from "./moves.ts";
 import { REAPING_RACES } from "./reaping.ts";
 import { RECOVERY_RACES } from "./recovery.ts";
+import { REVERT_RACES } from "./reverts.ts";
 import { type Race, Stage } from "./stage.ts";
 
-const RACES = { ...MOVE_RACES, ...RECOVERY_RACES, ...REAPING_RACES };
+const RACES = { ...MOVE_RACES, ...RECOVERY_RACES, ...REAPING_RACES, ...REVERT_RACES };
 
 type RaceName = keyof typeof RACES;
 

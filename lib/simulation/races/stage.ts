@@ -112,6 +112,10 @@ export class Stage {
     this.faults.push({ kind: "restore", atMs, node, agoMs: atMs - backupAtMs, downMs: 0 });
   }
 
+  revert(atMs: number, node: string, snapshotAtMs: number): void {
+    this.faults.push({ kind: "revert", atMs, node, agoMs: atMs - snapshotAtMs });
+  }
+
   restoreAll(atMs: number, name: string, snapshotsAtMs: Record<string, number>): void {
     for (const [node, takenMs] of Object.entries(snapshotsAtMs)) {
       this.faults.push({ kind: "restore", atMs, node, agoMs: atMs - takenMs, downMs: 1, name });
