@@ -30,7 +30,7 @@ function roundsOf(self: string, alive: readonly string[]): Round[] {
   for (let step = 0; rounds.length < ROUNDS; step++) {
     const calls = bench.take("call").filter(({ request }) => request.method === "gossip.counts");
     if (calls.length > 0) rounds.push({ atMs: bench.now / 1_000, to: calls.map(({ to }) => to) });
-    const newer = alive.map((id) =>
+    const newer = alive.filter((id) => id !== self).map((id) =>
       lineOf(
         {
           id,

@@ -71,7 +71,7 @@ class Started extends ReplicaHarness {
 
   /** Delivers gossip in which n2 remembers `life` of this node. */
   hear(life: Life): void {
-    const state = lineOf({ id: "n1", ...life, heartbeat: 9, intervalMs: 1_000 });
+    const state = lineOf({ id: "n1", ...life, heartbeat: 1, intervalMs: 1_000 });
     this.asked("n2", { method: "gossip.states", states: [state] });
   }
 
