@@ -154,8 +154,10 @@ export function answerPeer(parts: Parts, id: number, from: NodeId, request: Peer
   } else method.answer(parts, id, request, from);
 }
 
-function onReplicaGet({ node }: Parts, id: number, request: RequestOf<"replica.get">): void {
-  const { key, purpose, standIn, listedBy = node.boot.bootNumber } = request;
+function onReplicaGet(parts: Parts, id: number, request: RequestOf<"replica.get">): void {
+  const { node, recoveryDriver: { age } } = parts;
+  const { key, purpose, standIn, era, listedBy = node.boot.bootNumber } = request;
+  if (age.isBehind(era) && !age.accepts(era)) return node.removal.refuse(id);
   const inDoubt = request.forDelete === true ? whyNoBlindDelete(node, key) : null;
   if (inDoubt !== null) node.out.refuse(id, inDoubt);
   else if (node.out.guard("source-restarted", listedBy !== node.boot.bootNumber)) {

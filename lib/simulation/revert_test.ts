@@ -124,3 +124,15 @@ Deno.test("a node that starts again without a revert is a violation", () => {
   const { violations } = runScenario(parseScenario({ config }), { hook });
   assert.match(violations[0].message, /reports a revert, but had none/);
 });
+
+Deno.test("a peer's read takes no reaped value from a node that was just reverted", () => {
+  const operations = [
+    op(5_000, "put", "n1", "deleted"),
+    op(11_000, "delete-blind", "n2"),
+    op(30_000, "get", "n2"),
+    LAST_READ,
+  ];
+  const config = { reapIntervalMs: 1_000 };
+  const { count, values } = play({ operations, faults: [REVERT], config });
+  assert.deepEqual([count("reaped"), count("n1 disk-outdated"), values], [1, 1, []]);
+});

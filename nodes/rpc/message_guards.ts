@@ -82,6 +82,7 @@ const PARAMS: g.Variants<Params, "method"> = {
     key: KEY,
     standIn: g.FLAG,
     forDelete: g.FLAG,
+    era: g.optional(g.COUNT),
     purpose: g.optional(g.oneOf("repair")),
     listedBy: g.optional(g.COUNT),
     brief: g.FLAG,

@@ -26,7 +26,10 @@ export class Calls {
   }
 
   send(conversation: Conversation, to: NodeId, request: PeerRequest, timeoutMs: number): number {
-    const id = this.node.out.call(to, request, timeoutMs);
+    const { era } = conversation;
+    // No callee can be two eras behind a lower era than 2.
+    const sent = request.method === "replica.get" && era >= 2 ? { ...request, era } : request;
+    const id = this.node.out.call(to, sent, timeoutMs);
     this.node.conversations.addCall(id, conversation, to, this.node.out.now, requestBytes(request));
     return id;
   }

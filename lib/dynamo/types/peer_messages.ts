@@ -49,6 +49,11 @@ export type Question =
      */
     readonly forDelete?: true;
     /**
+     * The caller's era, if that is at least 2. A callee that is two eras behind may hold deleted
+     * values, and refuses. A reverted machine is asked before gossip has told it of its age.
+     */
+    readonly era?: number;
+    /**
      * Set by anti-entropy, transfers and the repair of damaged records, whose reads count for no
      * quorum. The callee then need not be an owner or have a disk that is trusted for reads, and
      * includes versions that it has sent to peers but is still storing.
