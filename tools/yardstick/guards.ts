@@ -13,6 +13,7 @@ import type { Mistake } from "./proofs.ts";
  */
 const COVERS: Partial<Record<Guard, readonly Guard[]>> = {
   "answer-outdated": ["copy-outdated"],
+  "disk-abandoned": ["era-skipped"],
   "lookup-other-ring": ["orphan-unconfirmed"],
   "reap-unsettled": ["reap-other-copy"],
 };
