@@ -157,7 +157,9 @@ export function answerPeer(parts: Parts, id: number, from: NodeId, request: Peer
 function onReplicaGet(parts: Parts, id: number, request: RequestOf<"replica.get">): void {
   const { node, recoveryDriver: { age } } = parts;
   const { key, purpose, standIn, era, listedBy = node.boot.bootNumber } = request;
-  if (age.isBehind(era) && !age.accepts(era)) return node.removal.refuse(id);
+  if (node.out.guard("reader-ahead", age.isBehind(era)) && !age.accepts(era)) {
+    return node.removal.refuse(id);
+  }
   const inDoubt = request.forDelete === true ? whyNoBlindDelete(node, key) : null;
   if (inDoubt !== null) node.out.refuse(id, inDoubt);
   else if (node.out.guard("source-restarted", listedBy !== node.boot.bootNumber)) {

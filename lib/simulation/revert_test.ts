@@ -10,7 +10,6 @@ const CONFIG = {
   timeoutMs: 500,
   gossipIntervalMs: 1_000,
   antiEntropyIntervalMs: 30_000,
-  tombstoneGraceMs: 2_000,
   reapIntervalMs: 0,
 };
 
@@ -123,16 +122,4 @@ Deno.test("a node that starts again without a revert is a violation", () => {
   const config = { gossipIntervalMs: 20 };
   const { violations } = runScenario(parseScenario({ config }), { hook });
   assert.match(violations[0].message, /reports a revert, but had none/);
-});
-
-Deno.test("a peer's read takes no reaped value from a node that was just reverted", () => {
-  const operations = [
-    op(5_000, "put", "n1", "deleted"),
-    op(11_000, "delete-blind", "n2"),
-    op(30_000, "get", "n2"),
-    LAST_READ,
-  ];
-  const config = { reapIntervalMs: 1_000 };
-  const { count, values } = play({ operations, faults: [REVERT], config });
-  assert.deepEqual([count("reaped"), count("n1 disk-outdated"), values], [1, 1, []]);
 });

@@ -14,6 +14,7 @@ import type { Mistake } from "./proofs.ts";
 const COVERS: Partial<Record<Guard, readonly Guard[]>> = {
   "answer-outdated": ["copy-outdated"],
   "disk-abandoned": ["era-skipped"],
+  "disk-withheld": ["reader-ahead"],
   "lookup-other-ring": ["orphan-unconfirmed"],
   "reap-unsettled": ["reap-other-copy"],
 };

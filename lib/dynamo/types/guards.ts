@@ -188,6 +188,8 @@ export const GUARDS = [
   "disk-outdated",
   /** Keeps a machine that was reverted in its first boot from bringing deleted values back. */
   "era-skipped",
+  /** Keeps a reverted machine from giving a deleted value to a peer before gossip has told it. */
+  "reader-ahead",
   /** Keeps an outdated backup from giving out its records before a peer has noticed its age. */
   "disk-withheld",
   /**

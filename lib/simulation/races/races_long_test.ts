@@ -10,6 +10,7 @@ import { drawRace, RACE_OF_GUARD } from "./races.ts";
 const COVERS = {
   "answer-outdated": ["copy-outdated"],
   "disk-abandoned": ["era-skipped"],
+  "disk-withheld": ["reader-ahead"],
   "lookup-other-ring": ["orphan-unconfirmed"],
   "reap-unsettled": ["reap-other-copy"],
 };

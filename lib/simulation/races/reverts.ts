@@ -7,6 +7,7 @@ import { ONE_COPY, type Race } from "./stage.ts";
 
 /** With this interval, a node that has gone back two seconds is told long before it catches up. */
 const QUICK_GOSSIP = { gossipIntervalMs: 40 };
+const REAPING = { tombstoneGraceMs: 200, reapIntervalMs: 100, timeoutMs: 200 };
 
 export const REVERT_RACES = {
   /**
@@ -49,13 +50,28 @@ export const REVERT_RACES = {
    */
   "era-skipped": {
     nodes: 3,
-    config: { ...QUICK_GOSSIP, tombstoneGraceMs: 200, reapIntervalMs: 100, timeoutMs: 200 },
+    config: { ...QUICK_GOSSIP, ...REAPING },
     play(stage) {
       stage.ask(100, "put", "n1");
       stage.order(700, "restart", "n1");
       stage.ask(900, "delete-blind", "n2");
       stage.revert(4_000, "n1", 600);
       stage.ask(5_000, "get", "n1");
+    },
+  },
+
+  /**
+   * n1 is reverted to before the keys were deleted and reaped, and n2 reads them at once. Without the
+   * guard, n1 would answer with the deleted values, and n2's read repair would store them.
+   */
+  "reader-ahead": {
+    nodes: 3,
+    config: { ...QUICK_GOSSIP, ...REAPING },
+    play(stage) {
+      stage.ask(100, "put", "n1");
+      stage.ask(900, "delete-blind", "n2");
+      stage.revert(4_000, "n1", 600);
+      stage.ask(4_000, "get", "n2");
     },
   },
 
