@@ -46,6 +46,7 @@ Deno.test("scenario: most kinds of faults are possible on real processes", () =>
   );
   deepEqual(missing, [
     "slow-node",
+    "revert",
     "disk-corrupt",
     "clock-skew",
     "clock-jump",
