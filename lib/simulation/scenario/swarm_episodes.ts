@@ -101,7 +101,14 @@ function drawSequels(random: SeededRandom, first: Fault, nodes: readonly string[
   ];
 }
 
+/** Draws an episode's kind. A rollback is a `restore` or a `revert`, which share one chance. */
 function drawKind(random: SeededRandom, { kinds, isChurn }: Life): FaultKind {
+  const hasBoth = kinds.includes("restore") && kinds.includes("revert");
+  const kind = pickKind(random, kinds.filter((each) => !hasBoth || each !== "revert"), isChurn);
+  return hasBoth && kind === "restore" && chance(random.child("memory"), 0.5) ? "revert" : kind;
+}
+
+function pickKind(random: SeededRandom, kinds: readonly FaultKind[], isChurn: boolean): FaultKind {
   const churning = kinds.filter((kind) => FAULTS[kind].drawn.scattered === "churn");
   const common = kinds.filter((kind) => COMMON.includes(kind));
   const group = pick(random, [common, common, churning, kinds]);
