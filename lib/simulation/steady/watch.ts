@@ -37,8 +37,8 @@ interface Judged {
 }
 
 /**
- * A period in which all members ran and knew of each other, and no range was to be moved or refilled,
- * and no record was damaged.
+ * A period in which all members ran and knew of each other. No range was to be moved or refilled, and
+ * no record was damaged.
  */
 interface Calm {
   readonly from: number;
@@ -164,10 +164,9 @@ export class SteadyWatch {
   }
 
   private judge({ duty, open, count, foundAt, withinMs }: Batch): void {
+    const allowed = formatSeconds(withinMs);
     const overdue = open.slice(0, FINDINGS_MAX).map((each) =>
-      `${each}, from ${timeOf(foundAt)} on and for longer than the ${
-        formatSeconds(withinMs)
-      } allowed`
+      `${each}, from ${timeOf(foundAt)} on and for longer than the ${allowed} allowed`
     );
     this.note(duty, count, overdue);
   }
