@@ -52,8 +52,8 @@ interface FaultTraits {
   readonly checks: {
     /**
      * With `calm` or `obstacle`, `always-writeable` judges the puts during the fault. With
-     * `excused`, it judges only the calm periods of a run that has the fault. The fuzzer's calm runs
-     * draw `calm` kinds, and half of them `obstacle` kinds too.
+     * `excused`, it judges only the calm periods of a run that has the fault. The fuzzer's calm
+     * runs draw `calm` kinds, and half of them `obstacle` kinds too.
      */
     readonly writeable: "calm" | "obstacle" | "excused";
     /**

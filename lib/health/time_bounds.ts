@@ -39,7 +39,9 @@ const PACING_TIMEOUTS = 60;
 /** The eras that a round of reaping may take, from its first step until the tombstones are gone. */
 const ROUND_ERAS = 6;
 
-/** Returns the longest prompt delay. A put at a replica takes two messages and two disk accesses. */
+/**
+ * Returns the longest prompt delay. A put at a replica takes two messages and two disk accesses.
+ */
 export function delayMsMax({ patienceMs }: ClusterConfig): number {
   return patienceMs / 4;
 }
@@ -127,7 +129,9 @@ export function detectionMs(config: ClusterConfig): number {
   return spreadMs(config) + silenceIntervalsMax(config.phiThreshold) * roundMs(config);
 }
 
-/** Returns the time within which calls have timed out, and gossip has told every member the news. */
+/**
+ * Returns the time within which calls have timed out, and gossip has told every member the news.
+ */
 export function spreadMs(config: ClusterConfig): number {
   return SPREAD_ROUNDS * roundMs(config) + config.timeoutMs;
 }

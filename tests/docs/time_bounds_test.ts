@@ -1,4 +1,6 @@
-/** Tests the table "Times under load" of docs/guarantees.md against the functions that it states. */
+/**
+ * Tests the table "Times under load" of docs/guarantees.md against the functions that it states.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";

@@ -38,7 +38,9 @@ export interface Mistake {
    */
   readonly text: string;
   readonly replacement: string;
-  /** Returns the scenario in which to search with this seed. By default that is the fuzzer's own. */
+  /**
+   * Returns the scenario in which to search with this seed. By default that is the fuzzer's own.
+   */
   readonly scenarioOf?: (seed: number) => unknown;
   /**
    * The variant of the core to compare with: a failing seed counts only if the same checker passes

@@ -95,7 +95,9 @@ export class RangeTransfer {
 
   constructor(
     readonly id: number,
-    /** Names the range. Its number would not, as ranges are renumbered when one is cut or joined. */
+    /**
+     * Names the range. Its number would not, as ranges are renumbered when one is cut or joined.
+     */
     readonly start: Position,
     readonly end: Position,
     readonly epoch: number,

@@ -81,9 +81,9 @@ export class DiskEvidence {
   }
 
   /**
-   * Reports a revert if a peer knows a higher heartbeat, count of writes or incarnation of this very
-   * boot than the node has now. Only the node raises these numbers, none of them falls within a
-   * boot, and peers only copy them. So however late a report is, it can be ahead only if the node
+   * Reports a revert if a peer knows a higher heartbeat, count of writes or incarnation of this
+   * very boot than the node has now. Only the node raises these numbers, none of them falls within
+   * a boot, and peers only copy them. So however late a report is, it can be ahead only if the node
    * has gone back. No times are compared, so neither a pause nor a wrong clock looks like a revert.
    */
   private assessOwnBoot(life: Life, hasLaterHeartbeat: boolean): void {

@@ -72,10 +72,10 @@ export class Recovery {
   unfinishedRestore: string | undefined;
   /**
    * True if, during this boot, this member has been settled and has found in a round of gossip that
-   * it knew the same as a peer, about every member. From then on no era begins without it, so it can
-   * fall two eras behind only by a revert of its machine. Before that, a new disk may simply not
-   * have heard of the era yet. Knowing of every member matters: two wiped founders agree with each
-   * other, while the rest of the cluster is many eras ahead.
+   * it knew the same as a peer, about every member. From then on no era begins without it, so it
+   * can fall two eras behind only by a revert of its machine. Before that, a new disk may simply
+   * not have heard of the era yet. Knowing of every member matters: two wiped founders agree with
+   * each other, while the rest of the cluster is many eras ahead.
    */
   wasInStep = false;
   private current: Trust;

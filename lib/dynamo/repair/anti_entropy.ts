@@ -4,9 +4,9 @@
  * comparison with one peer is an *exchange*.
  *
  * A node runs one exchange of its own at a time, and fewer while its disk is busy
- * (`least_share.ts`). `exchange_turns.ts` picks the peer, and `exchange.ts` decides what to ask next.
- * This file sends the requests, and answers the exchanges that peers have begun. `key_repairs.ts`
- * repairs the keys.
+ * (`least_share.ts`). `exchange_turns.ts` picks the peer, and `exchange.ts` decides what to ask
+ * next. This file sends the requests, and answers the exchanges that peers have begun.
+ * `key_repairs.ts` repairs the keys.
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";

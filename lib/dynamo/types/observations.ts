@@ -89,8 +89,8 @@ export type Observation =
    */
   | { readonly type: "disk-outdated"; readonly refillable: boolean; readonly reason: string }
   /**
-   * This node's machine was put back to a snapshot with its memory. The node has saved that its disk
-   * was rolled back, and serves nothing. The host must start it again on the same disk.
+   * This node's machine was put back to a snapshot with its memory. The node has saved that its
+   * disk was rolled back, and serves nothing. The host must start it again on the same disk.
    */
   | { readonly type: "reverted"; readonly reason: string }
   /**

@@ -304,8 +304,9 @@ export type Question =
      */
     readonly requestId: string;
     /**
-     * For a write, the caller's time when the request began, in µs. A machine that was reverted with
-     * its memory uses ids again. The callee refuses a write whose id it knows with another stamp.
+     * For a write, the caller's time when the request began, in µs. A machine that was reverted
+     * with its memory uses ids again. The callee refuses a write whose id it knows with another
+     * stamp.
      */
     readonly stampUs?: number | undefined;
     readonly request: ClientRequest;

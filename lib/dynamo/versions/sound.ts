@@ -3,8 +3,9 @@
  * with no version that a sibling supersedes. Only exact rules (`dvv`) promise soundness.
  *
  * A reader's context relies on sound siblings. A superseded version that is kept would return to
- * clients as a sibling. A write must not reuse a dot, or replicas could drop a version that no client
- * has seen (Preguiça et al., 2012). A merge can still meet two versions under one dot: see `twins.ts`.
+ * clients as a sibling. A write must not reuse a dot, or replicas could drop a version that no
+ * client has seen (Preguiça et al., 2012). A merge can still meet two versions under one dot: see
+ * `twins.ts`.
  *
  * A peer or a disk may supply unsound siblings, and that is no bug in the rules. So an unsound
  * result fails the assertion only if the inputs were sound.

@@ -74,7 +74,8 @@ export function copiesLost(point: RingPoint, evidence: Evidence): Overrun[] {
     const destructions = new Set(affected.flatMap((write) => copies.destructionsOf(write)));
     const repairedAt = Math.max(...[...destructions].map(({ to }) => to));
     // If the range was moving before the repair, its new owner may have copied from a node without
-    // the write. The log shows no destroyed copy for the new owner, so the overrun has no known end.
+    // the write. The log shows no destroyed copy for the new owner, so the overrun has no known
+    // end.
     const movedBeforeRepair = moves.some((move) => move.to > from && move.from < repairedAt);
     const to = movedBeforeRepair ? NEVER : repairedAt;
     const ids = new Set(affected.map(({ id }) => id));
@@ -88,9 +89,9 @@ export function copiesLost(point: RingPoint, evidence: Evidence): Overrun[] {
 }
 
 /**
- * Returns the periods in which the range was moving. A move lasts from the new owner's first request
- * for the range's keys until the new list of owners is stored. The list may be stored long after the
- * copying, when a disk that was missing during the copying is already back.
+ * Returns the periods in which the range was moving. A move lasts from the new owner's first
+ * request for the range's keys until the new list of owners is stored. The list may be stored long
+ * after the copying, when a disk that was missing during the copying is already back.
  */
 function movesOf({ position, changes }: RingPoint, news: News): Period[] {
   return changes.map(({ receiver, at }, i) => {

@@ -3,7 +3,8 @@
  * promises to survive, such as destroying W copies of a write at once. Each line is a function that
  * returns the overruns (`overrun.ts`) at one point of the ring: the periods in which certain rules
  * may break. All other rules still hold. An overrun should be as narrow as possible, because it
- * also excuses any real bug that falls into it. `checkers/checker.ts` says what an excuse may rest on.
+ * also excuses any real bug that falls into it. `checkers/checker.ts` says what an excuse may rest
+ * on.
  *
  * The holes are numbered as in docs/guarantees.md. `news.ts` explains disk swaps, and when a node
  * must know a fact. `copy_log.ts` explains destructions.

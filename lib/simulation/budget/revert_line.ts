@@ -13,8 +13,8 @@ import { FRESHNESS_RULES, type Overrun, type RingPoint, SURVIVAL_RULES } from ".
  * 2. n1 is reverted, and at once writes z under (a, 2).
  * 3. The clock of y covers (a, 2), so every replica drops z.
  *
- * Only the writes of those two periods and what they have replaced are excused, and the replicas must
- * still converge. The older disk itself is an ordinary rollback, which the other lines judge.
+ * Only the writes of those two periods and what they have replaced are excused, and the replicas
+ * must still converge. The older disk itself is an ordinary rollback, which the other lines judge.
  */
 export function revertUnnoticed({ writes }: RingPoint, evidence: Evidence): Overrun[] {
   const { news, causality } = evidence;

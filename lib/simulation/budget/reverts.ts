@@ -3,8 +3,8 @@
  * The time from its snapshot to the revert is the *lost stretch*.
  *
  * The node's heartbeat goes back with it, and then rises again. So peers can tell the node only
- * until its heartbeat has caught up with the one that they have heard. The heartbeats are the code's
- * own, and must not excuse it. This file therefore estimates them, with a wide margin:
+ * until its heartbeat has caught up with the one that they have heard. The heartbeats are the
+ * code's own, and must not excuse it. This file therefore estimates them, with a wide margin:
  *
  * 1. n1 has gossiped in 20 intervals of the lost stretch.
  * 2. Peers that have heard from n1 in the last 10 of them know a heartbeat that is 10 ahead.

@@ -39,8 +39,8 @@ import { ZoneLatency } from "../../random/zone_latency.ts";
 /** A limit on hints that no scenario reaches. With a lower limit, a put may be refused for it. */
 const HINTS_ENOUGH = 10_000;
 /**
- * The timeout that a put needs in a calm, in multiples of `patienceMs`. It may be forwarded, and wait
- * for another write of its key on the coordinator's disk and on a replica's.
+ * The timeout that a put needs in a calm, in multiples of `patienceMs`. It may be forwarded, and
+ * wait for another write of its key on the coordinator's disk and on a replica's.
  */
 const CALM_PATIENCES = 4;
 

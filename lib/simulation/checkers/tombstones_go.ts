@@ -3,7 +3,8 @@
  * never happens would pass every check of safety. For example, if n1 never raises the era, no value
  * returns, but the owners' disks still have the tombstones at the end.
  *
- * A run is skipped if it gives reaping no chance, as when the grace time is too long: see `mustReap`.
+ * A run is skipped if it gives reaping no chance, as when the grace time is too long: see
+ * `mustReap`.
  */
 import { always, type Checker } from "./checker.ts";
 

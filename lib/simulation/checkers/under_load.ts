@@ -1,7 +1,7 @@
 /**
  * Checkers: background work is done in time although the clients never stop. For example, n3 misses
- * a write in a partition, and the clients keep all disks busy afterwards. If n3 still lacks the write
- * after the time that "Times under load" in docs/guarantees.md allows, that is a finding.
+ * a write in a partition, and the clients keep all disks busy afterwards. If n3 still lacks the
+ * write after the time that "Times under load" in docs/guarantees.md allows, that is a finding.
  *
  * `steady/watch.ts` gathers the findings during the run. A case counts as examined only if the calm
  * lasted until its deadline, so short runs examine nothing.

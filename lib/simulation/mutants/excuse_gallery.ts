@@ -1,6 +1,7 @@
 /**
  * Mutants that would excuse themselves. Each does something for which other checkers demand less,
- * such as a reaping or a refusal, and does it without a cause. So each shows that the act is judged.
+ * such as a reaping or a refusal, and does it without a cause. So each shows that the act is
+ * judged.
  */
 import { Handoff } from "../../dynamo/repair/handoff.ts";
 import { Reaping } from "../../dynamo/repair/reaping.ts";

@@ -10,7 +10,9 @@ import { parseScenario, type Scenario } from "../scenario/scenario.ts";
 import type { Mutant } from "./mutant.ts";
 import { alterReplica } from "./patches.ts";
 
-/** Returns four nodes whose disks are busy for the whole run, since a tenth of the commits are slow. */
+/**
+ * Returns four nodes whose disks are busy for the whole run, since a tenth of the commits are slow.
+ */
 function busyCluster(seed: number, seconds: number, faults: readonly Fault[]): Scenario {
   return parseScenario({
     seed,

@@ -1,6 +1,6 @@
 /**
- * The races around a machine that is reverted with its memory, each under the name of the guard that
- * it tests. Each comment gives the race, and then what would go wrong without the guard.
+ * The races around a machine that is reverted with its memory, each under the name of the guard
+ * that it tests. Each comment gives the race, and then what would go wrong without the guard.
  */
 import type { Guard } from "../../dynamo/types/guards.ts";
 import { ONE_COPY, type Race } from "./stage.ts";
@@ -11,8 +11,8 @@ const REAPING = { tombstoneGraceMs: 200, reapIntervalMs: 100, timeoutMs: 200 };
 
 export const REVERT_RACES = {
   /**
-   * n2 is reverted to before puts that n3 has missed. Without the guard, n2 would go on serving, and
-   * its answer and n3's would make the keys look absent.
+   * n2 is reverted to before puts that n3 has missed. Without the guard, n2 would go on serving,
+   * and its answer and n3's would make the keys look absent.
    */
   "boot-reverted": {
     nodes: 3,
@@ -44,9 +44,9 @@ export const REVERT_RACES = {
   },
 
   /**
-   * n1 is reverted to its first boot, from before the keys were deleted and reaped. It has restarted
-   * since, so it refills its disk without starting again. Without the guard, it would adopt the
-   * cluster's era, and bring the keys back.
+   * n1 is reverted to its first boot, from before the keys were deleted and reaped. It has
+   * restarted since, so it refills its disk without starting again. Without the guard, it would
+   * adopt the cluster's era, and bring the keys back.
    */
   "era-skipped": {
     nodes: 3,
@@ -61,8 +61,8 @@ export const REVERT_RACES = {
   },
 
   /**
-   * n1 is reverted to before the keys were deleted and reaped, and n2 reads them at once. Without the
-   * guard, n1 would answer with the deleted values, and n2's read repair would store them.
+   * n1 is reverted to before the keys were deleted and reaped, and n2 reads them at once. Without
+   * the guard, n1 would answer with the deleted values, and n2's read repair would store them.
    */
   "reader-ahead": {
     nodes: 3,

@@ -90,7 +90,8 @@ export class ExpiryLog {
     const graceUs = usOf(config.tombstoneGraceMs);
     const dateOf = (each: Version): number => this.dates.get(nameOf(key, each)) ?? each.stampUs;
     const date = Math.max(...siblings.map(dateOf));
-    // With last-write-wins, a tombstone is dated after all that it replaces, whatever the clock says.
+    // With last-write-wins, a tombstone is dated after all that it replaces, whatever the clock
+    // says.
     const stamps = config.mode === "lww" ? siblings.map(({ stampUs }) => stampUs) : [];
     return clockUs - date >= graceUs || Math.max(date, ...stamps) - clockUs > graceUs;
   }

@@ -10,9 +10,9 @@ const SEEDS = 280;
 const STEADY_SEEDS = 12;
 
 /**
- * For each checker, the least percentage of the other seeds and of the steady seeds in which it must
- * examine something. A floor is 0 where that kind of seed is not meant for the checker. If a share
- * falls below its floor, mend the generator or the checker, and leave the floor.
+ * For each checker, the least percentage of the other seeds and of the steady seeds in which it
+ * must examine something. A floor is 0 where that kind of seed is not meant for the checker. If a
+ * share falls below its floor, mend the generator or the checker, and leave the floor.
  */
 const FLOORS: Record<string, [other: number, steady: number]> = {
   "no-lost-write": [90, 100],

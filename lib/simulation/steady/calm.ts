@@ -24,8 +24,8 @@ import type { World } from "../world/world.ts";
 export type Weather = "calm" | "outage" | "disturbed";
 
 /**
- * In a restore of all nodes, the nodes agree within this many ticks of their recovery after the last
- * has started. Each then resumes its gossip within `REST_MS`, and is silent until it does.
+ * In a restore of all nodes, the nodes agree within this many ticks of their recovery after the
+ * last has started. Each then resumes its gossip within `REST_MS`, and is silent until it does.
  */
 const RESTORE_TICKS = 4;
 
@@ -53,7 +53,8 @@ export function calmBetween(world: World, node: string, peer: string): number | 
 
 /** Returns how long the fault disturbs after its beginning and after its end, in µs. */
 export function aftermathUs(fault: Fault, { recoveryTickMs }: Knobs): number {
-  // A node's deadlines are times of its clock, so setting the clock back makes them late by as much.
+  // A node's deadlines are times of its clock, so setting the clock back makes them late by as
+  // much.
   if (isInGroup(fault, "clock")) return usOf(Math.abs(fault.byMs));
   const isRestoreOfAll = fault.kind === "restore" && fault.name !== undefined;
   return isRestoreOfAll ? usOf(RESTORE_TICKS * recoveryTickMs + REST_MS) : 0;

@@ -3,9 +3,9 @@
  * such *obligation* must be met within a bound of `lib/health/time_bounds.ts`, which `watch.ts`
  * checks.
  *
- * An obligation is a sentence. Two surveys return the same sentence for as long as the obligation is
- * open, and a sentence names the version that it is about. So new writes of a key neither hide an old
- * obligation nor look like one.
+ * An obligation is a sentence. Two surveys return the same sentence for as long as the obligation
+ * is open, and a sentence names the version that it is about. So new writes of a key neither hide
+ * an old obligation nor look like one.
  */
 import type { Replica } from "../../dynamo/replica.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";

@@ -2,9 +2,9 @@
  * Judges a cluster's background work while the load runs. At the end of a run the clients have
  * stopped, so the other checkers cannot see work that starves only under load.
  *
- * From time to time the watch lists the cluster's open obligations (`obligations.ts`), and gives each
- * new one its deadline. An obligation that every later survey has found too, up to the deadline, is
- * overdue. A disturbance (`calm.ts`) cancels all deadlines.
+ * From time to time the watch lists the cluster's open obligations (`obligations.ts`), and gives
+ * each new one its deadline. An obligation that every later survey has found too, up to the
+ * deadline, is overdue. A disturbance (`calm.ts`) cancels all deadlines.
  *
  * The watch only reads the simulation, between two of its steps. So it changes no trace.
  */
@@ -37,8 +37,8 @@ interface Judged {
 }
 
 /**
- * A period in which all members ran and knew of each other. No range was to be moved or refilled, and
- * no record was damaged.
+ * A period in which all members ran and knew of each other. No range was to be moved or refilled,
+ * and no record was damaged.
  */
 interface Calm {
   readonly from: number;
@@ -69,7 +69,9 @@ const SURVEY_US_PER_RECORD = 10_000;
 const STATE_TIMEOUTS = 60;
 
 export class SteadyWatch {
-  /** The virtual time from which the next {@link look} is due; infinite if nothing can be judged. */
+  /**
+   * The virtual time from which the next {@link look} is due; infinite if nothing can be judged.
+   */
   nextAt: number;
   readonly calms: Calm[] = [];
   private lookedAt = 0;

@@ -39,7 +39,9 @@ export interface World {
    * where it stands still while messages are in flight.
    */
   readonly clock: number;
-  /** The end of the last disturbance (`steady/calm.ts`), which may lie ahead; 0 if there was none. */
+  /**
+   * The end of the last disturbance (`steady/calm.ts`), which may lie ahead; 0 if there was none.
+   */
   readonly disturbedUntil: number;
   /** True if this is an ordered run (`ordered_queue.ts`). */
   readonly isOrdered: boolean;
