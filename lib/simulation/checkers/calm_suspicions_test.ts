@@ -65,3 +65,13 @@ Deno.test("calm suspicions: nodes that gossip ten times as often as the others s
   assert.ok(examined > 0);
   assert.equal(suspicions, 0);
 });
+
+Deno.test("calm suspicions: a clock that is set back twice silences its node for both times", () => {
+  const back = { kind: "clock-jump", atMs: 1_000, node: "n2", byMs: -5_000 } as const;
+  const skew = { kind: "clock-skew", atMs: 1_000, forMs: 500, node: "n2", byMs: 5_000 } as const;
+  for (const faults of [[back, back, back], [skew, skew, skew]]) {
+    const { found, examined, suspicions } = judged({ faults, durationMs: 60_000 });
+    assert.ok(suspicions > 0 && examined > 0);
+    assert.equal(found, 0);
+  }
+});

@@ -6,7 +6,7 @@
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { acceptLoss, orderRepair } from "../cluster_view.ts";
-import { aftermathUs } from "../steady/calm.ts";
+import { disturbBy } from "../steady/calm.ts";
 import { CLOCK_START_US, type Machine } from "../world/machine.ts";
 import { isKnownAsRemoved, isKnownDirectory } from "../world/membership_orders.ts";
 import type { MembershipOrder, World } from "../world/world.ts";
@@ -82,7 +82,7 @@ export class FaultDriver {
   begin(world: World, fault: Fault): void {
     if (this.closed) return;
     world.unshare();
-    world.disturb(world.now + aftermathUs(fault, world.knobs));
+    disturbBy(world, fault);
     const faultNumber = this.tally.begin(fault.kind);
     world.tracer?.acted?.(world.now, describeFault(fault), fault);
     if (isLinkFault(fault)) {
@@ -133,7 +133,7 @@ export class FaultDriver {
     const fault = this.faults.get(faultNumber);
     if (fault === undefined) return;
     this.faults.delete(faultNumber);
-    world.disturb(world.now + aftermathUs(fault, world.knobs));
+    disturbBy(world, fault);
     if (isLinkFault(fault)) {
       world.router.liftRule(faultNumber);
       world.tracer?.acted?.(world.now, `${fault.kind} ends`, fault);

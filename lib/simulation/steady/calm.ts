@@ -51,8 +51,16 @@ export function calmBetween(world: World, node: string, peer: string): number | 
   return areMembers ? world.disturbedUntil : undefined;
 }
 
+/**
+ * Notes that the fault begins or ends. Its aftermath is added to any that has not passed yet, since
+ * a clock that is set back twice is late by the sum.
+ */
+export function disturbBy(world: World, fault: Fault): void {
+  world.disturb(Math.max(world.now, world.disturbedUntil) + aftermathUs(fault, world.knobs));
+}
+
 /** Returns how long the fault disturbs after its beginning and after its end, in µs. */
-export function aftermathUs(fault: Fault, { recoveryTickMs }: Knobs): number {
+function aftermathUs(fault: Fault, { recoveryTickMs }: Knobs): number {
   // A node's deadlines are times of its clock, so setting the clock back makes them late by as
   // much.
   if (isInGroup(fault, "clock")) return usOf(Math.abs(fault.byMs));
