@@ -373,7 +373,8 @@ function highestSeen({ clock, dots }: Pick<CausalContext, "clock" | "dots">, act
 }
 
 function sorted(versions: Version[], compare: typeof compareWithClocks = compareWrites): Siblings {
-  return versions.length < 2 ? versions : versions.sort(compare);
+  if (versions.length < 2) return versions;
+  return versions.sort(compare);
 }
 
 /** The order of `vector-clock` mode, in which versions with one dot can differ in their clocks. */

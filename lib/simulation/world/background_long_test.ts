@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { hintsHeld } from "../healing.ts";
 import { Run } from "../run.ts";
-import { swarmScenario } from "../scenario/swarm.ts";
+import { isSteady, swarmScenario } from "../scenario/swarm.ts";
 
 const BACKGROUND: Partial<ClusterConfig> = {
   gossipIntervalMs: 200,
@@ -33,6 +33,8 @@ function runSeeds(
   const found: string[] = [];
   const observed = new Map<string, number>();
   for (let seed = from; seed < from + count; seed++) {
+    // The settings of a steady run depend on each other, and it has all background work anyway.
+    if (isSteady(seed, {})) continue;
     const scenario = swarmScenario(seed, { mode: "dvv" });
     const run = Run.start({ ...scenario, config: { ...scenario.config, ...config } });
     while (!run.isDone) run.step();
