@@ -306,6 +306,10 @@ export class OrphanedReplicas implements Mover<Offer> {
     const { node } = this;
     const copy = this.asked(listed);
     if (copy === undefined) return node.recordWindow.end(turn, 0);
+    if (node.out.guard("disk-withheld", node.recovery.offersNothingTo(owner))) {
+      node.recordWindow.end(turn, 0);
+      return this.giveUp(owner, [listed]);
+    }
     const { key, siblings } = copy.record;
     const call = new OrphanCall(node.out.nextId(), owner, [listed], turn);
     const conversation = node.conversations.add(call, { kind: "self" });

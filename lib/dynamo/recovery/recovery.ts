@@ -234,6 +234,15 @@ export class Recovery {
   }
 
   /**
+   * True if background work must send node `id` no record, because the disk may be outdated. The
+   * record's era is no protection, since a new disk that has not learned the era accepts any copy.
+   * Work that began before the disk came under suspicion must ask too.
+   */
+  offersNothingTo(id: NodeId): boolean {
+    return this.suspicion !== null || this.withholdsFrom(id);
+  }
+
+  /**
    * True if this node must neither raise nor confirm an era (a step in reaping tombstones), because
    * a missing disk may still return. That disk may have the only copies of some writes, and two
    * eras later it would be rejected as outdated.

@@ -153,6 +153,8 @@ export class Handoff implements Mover<WaitingHint> {
 
   private send(conversation: Conversation, delivery: HintDelivery): void {
     const { place: { key }, siblings, to, turn } = delivery;
+    const { out, recovery } = this.node;
+    if (out.guard("disk-withheld", recovery.offersNothingTo(to))) return this.onFailed(delivery);
     delivery.isSent = true;
     const put = { method: "replica.put", key, siblings, purpose: "handoff" } as const;
     this.node.calls.sendRecord(conversation, to, put, turn?.timeoutMs);

@@ -134,6 +134,10 @@ export class KeyRepairs implements Mover<DueKey> {
     repair: KeyRepair,
     siblings: StoredRecord["siblings"],
   ): void {
+    const { out, recovery } = this.node;
+    if (out.guard("disk-withheld", recovery.offersNothingTo(repair.peer))) {
+      return this.finish(repair, false);
+    }
     const put = { method: "replica.put", key: repair.key, siblings, purpose: "repair" } as const;
     repair.movedBytes = Math.max(repair.movedBytes, valueBytes(siblings));
     this.node.calls.sendRecord(conversation, repair.peer, put, repair.turn.timeoutMs);
