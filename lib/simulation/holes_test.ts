@@ -3,6 +3,8 @@
  * real bug.
  */
 import assert from "node:assert/strict";
+import { each } from "../../tests/simulator/scripted_run.ts";
+import { Budget } from "./budget/budget.ts";
 import { alterReplica } from "./mutants/patches.ts";
 import { Run, runScenario } from "./run.ts";
 import { addOutcome, emptySummary, finishSeed } from "./scenario/fuzz.ts";
@@ -204,6 +206,33 @@ Deno.test("holes: a lost fence is not excused if its node does not wait, or igno
     assert.deepEqual(outcomeOf(putsAt(atUs)), []);
     assert.deepEqual(outcomeOf(putsAt(atUs), hook), ["fences-hold fails"]);
   }
+});
+
+Deno.test("holes: an epoch that is used again excuses only a node that has lost its fence", () => {
+  // n2 gives its ranges up in epoch 3. Then n1, n2 and n3 lose their disks, and count epochs anew.
+  const scenario = putAndGet({ gossipIntervalMs: 500 }, [
+    { kind: "join", atMs: 200, node: "s1" },
+    { kind: "leave", atMs: 700, node: "s1", ends: true },
+    { kind: "leave", atMs: 1_500, node: "n2" },
+    { kind: "remove", atMs: 2_700, node: "n3" },
+    { kind: "revert", atMs: 2_790, node: "n1", agoMs: 2_600 },
+    { kind: "wipe", atMs: 2_810, node: "n2", downMs: 0 },
+  ]);
+  scenario.workload.operations = each("put", 6_000);
+  assert.deepEqual(outcomeOf(scenario), [
+    "owners-forgotten in one-owner-list",
+    "owners-forgotten in fences-hold",
+  ]);
+
+  const run = Run.start(parseScenario(scenario));
+  run.finish();
+  const evidence = run.evidence();
+  const [{ served }] = evidence.record.servedBehindFence;
+  const isExcused = (node, at) =>
+    new Budget(evidence).excusesOf("fences-hold", { ...served, nodes: [node], at }).length > 0;
+  assert.equal(isExcused("n2", 6_000_000), true);
+  assert.equal(isExcused("n2", 2_800_000), false, "n2 still has its disk");
+  assert.equal(isExcused("n1", 6_000_000), false, "n1 has lost no fence of this range");
 });
 
 /** Runs the scenario, and returns the simulator's record of the run together with its put. */

@@ -22,6 +22,9 @@ import {
   VERDICT_RULES,
 } from "./overrun.ts";
 
+/** A fence or a move, by which `senders` have given a range up. */
+type Step = Pick<OwnerChange, "at" | "senders">;
+
 /**
  * Returns the overruns of hole 8 in which all owners of a range were removed. The range then has no
  * register writer, so two nodes may each take it under the same epoch. Only a forced removal can
@@ -47,7 +50,9 @@ export function rangeTakenTwice({ changes }: RingPoint, { news, scenario }: Evid
  * The overrun lasts until one of the wiped nodes must know of the move again. It never ends if the
  * range moves once more before that. For claims such as "Healthy" it never ends at all.
  */
-export function ownersForgotten({ changes }: RingPoint, { news, scenario }: Evidence): Overrun[] {
+export function ownersForgotten(point: RingPoint, evidence: Evidence): Overrun[] {
+  const { changes } = point;
+  const { news, scenario } = evidence;
   const founders = scenario.nodes.map(({ id }) => id);
   const diskLosses = [...news.entriesOf("swap"), ...news.entriesOf("removal")];
 
@@ -64,14 +69,18 @@ export function ownersForgotten({ changes }: RingPoint, { news, scenario }: Evid
     const rememberedAt = Math.max(from, ...wipedGroups.map(firstKnownAt));
     if (rememberedAt === from) return refillFromEarlierOwners(move, loss, news);
 
-    const movedMeanwhile = changes.some(({ at }) => at > from && at < rememberedAt);
-    const to = movedMeanwhile ? NEVER : rememberedAt;
-    const epochReused: Overrun = { from, to, suspends: ["one-owner-list"] };
+    const movesMeanwhile = changes.filter(({ at }) => at > from && at < rememberedAt);
+    const movedAt = Math.min(...movesMeanwhile.map(({ at }) => at));
+    const to = movedAt < NEVER ? NEVER : rememberedAt;
+    const epochReused: Overrun[] = [
+      { from, to, suspends: ["one-owner-list"] },
+      ...fencesOfReusedEpochs(point, from, movedAt, evidence),
+    ];
     // A node on an empty disk asks the founders, so one founder that knows of the move corrects it.
-    if (firstKnownAt(founders) === from) return [epochReused];
-    if (!founderRuns && nextMoveAt < from) return [epochReused];
+    if (firstKnownAt(founders) === from) return epochReused;
+    if (!founderRuns && nextMoveAt < from) return epochReused;
     const suspends = [...QUORUM_RULES, ...SURVIVAL_RULES, ...SETTLING_RULES, "reaped"];
-    return [epochReused, { from, to, suspends }, { from, suspends: VERDICT_RULES }];
+    return [...epochReused, { from, to, suspends }, { from, suspends: VERDICT_RULES }];
   };
 
   return changes.flatMap((move, i) => {
@@ -79,6 +88,36 @@ export function ownersForgotten({ changes }: RingPoint, { news, scenario }: Evid
     const laterLosses = diskLosses.filter(({ at }) => at >= move.at);
     return laterLosses.flatMap((loss) => overrunsAfter(move, nextMoveAt, loss));
   });
+}
+
+/**
+ * Returns the overruns in which a node serves under the number of an epoch that it had fenced
+ * before the cluster forgot its epochs, at `forgottenAt`. From `reusedAt` on, the cluster counts
+ * epochs anew, so no register tells the node of its fence. A node that still has the fence on its
+ * disk is not excused.
+ */
+function fencesOfReusedEpochs(
+  { position }: RingPoint,
+  forgottenAt: number,
+  reusedAt: number,
+  { news, record }: Evidence,
+): Overrun[] {
+  const fences = record.registers.fences
+    .filter(({ start, end, at }) => at <= forgottenAt && isWithin(position, start, end));
+  return news.entriesOf("swap")
+    .filter((swap) => firstForgotten(fences, swap, news) !== undefined)
+    .map(({ node, at }) => ({ from: Math.max(at, reusedAt), node, suspends: ["fences-hold"] }));
+}
+
+/**
+ * Returns the first of the steps in which the node of `swap` gave a range up, and which its new
+ * disk lacks: the step came after the backup, or an earlier swap had already erased it.
+ */
+function firstForgotten(steps: readonly Step[], swap: LogEntry, news: News): Step | undefined {
+  const { node, diskAt: backupAt = 0 } = swap;
+  return steps
+    .filter(({ at, senders }) => at <= swap.at && senders.includes(node))
+    .find(({ at }) => at >= backupAt || news.nextTimeOf("swap", node, at) < backupAt);
 }
 
 /**
@@ -165,13 +204,8 @@ export function fenceLost({ position, changes }: RingPoint, { news, record }: Ev
   const fences = registers.fences.filter(({ start, end }) => isWithin(position, start, end));
   const steps = [...fences, ...changes].sort((a, b) => a.at - b.at);
   return news.entriesOf("swap").flatMap((swap) => {
-    const { node, diskAt: backupAt = 0 } = swap;
-    const givenUp = steps.filter(({ at, senders }) => at <= swap.at && senders.includes(node));
-    // The new disk lacks a step that came after its backup, or that an earlier swap had already
-    // erased.
-    const forgotten = givenUp.find(({ at }) =>
-      at >= backupAt || news.nextTimeOf("swap", node, at) < backupAt
-    );
+    const { node } = swap;
+    const forgotten = firstForgotten(steps, swap, news);
     if (forgotten === undefined) return [];
 
     const fenceOrMove = news.membershipFact(steps.filter(({ at }) => at >= forgotten.at));
