@@ -69,6 +69,21 @@ Deno.test("reads: the key is absent once no owner is waited for that may still h
   assert.ok(reply.status === "read" && reply.siblings.length === 0);
 });
 
+Deno.test("reads: a full owner's word does not let stand-ins call a key absent", () => {
+  const bench = new ReplicaHarness(FIRST, { ...QUIET, patienceMs: 500 });
+  bench.step({ kind: "client", id: 1, request: { ...GET, r: 1 } });
+  bench.step({ kind: "storage-failed", id: bench.take("load")[0]?.id ?? 0, reason: "I/O error" });
+  const answerOf = (node: string): PeerReply => {
+    if (node === SECOND) return { status: "record", siblings: [], doubt: "full" };
+    return node === THIRD ? error("storage-failed") : record([]);
+  };
+  while (answer(bench, answerOf).length > 0);
+  bench.pass(2_000);
+  const reply = bench.response();
+  assert.ok(reply.status === "error");
+  assert.match(reply.error.message, /only a primary can say that it is absent/);
+});
+
 Deno.test("reads: where a node that lacks data was needed, the error says what it waits for", () => {
   const messageAfter = (answerOf: (node: string) => PeerReply) => {
     const bench = new ReplicaHarness(FIRST, QUIET);

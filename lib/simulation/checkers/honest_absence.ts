@@ -3,7 +3,7 @@
  *
  * - No get counts an owner that has yet to get its lost data back.
  * - "Absent" needs R answers besides those of owners that are full or whose record was damaged.
- * - Unless the key was deleted, one of those answers is from an owner.
+ * - Unless the key was deleted, one of those R answers is from an owner.
  * - In a lost range, no key is called absent, and no strict delete without a context succeeds.
  *
  * The checker compares the nodes that answered each get with the log of copies (`copies.ts`). For
@@ -40,12 +40,12 @@ export const honestAbsence: Checker = {
 };
 
 /**
- * True if an owner of the key answered the read. A node that owned the key at any time of the run
+ * True if an owner of the key is among the nodes. A node that owned the key at any time of the run
  * is accepted, because nodes hear of a move at different times.
  */
-function hasAnyOwner({ key, acks }: Operation, { record: { registers } }: Evidence): boolean {
-  const owners = registers.ownersDuring(positionOf(key), 0, Infinity).flat();
-  return acks.some((id) => owners.includes(id));
+function hasAnyOwner(key: string, nodes: readonly string[], { record }: Evidence): boolean {
+  const owners = record.registers.ownersDuring(positionOf(key), 0, Infinity).flat();
+  return nodes.some((id) => owners.includes(id));
 }
 
 /**
@@ -94,8 +94,10 @@ export function unjustifiedAnswer(
   // only stand-ins have answered.
   const owners = steadyOwners(key, startedAt, endedAt, evidence);
   const isDeleted = (tombstones.get(key) ?? Infinity) <= endedAt;
-  if (read.kind === "get" && !isDeleted && !hasAnyOwner(read, evidence)) {
-    return { message: `was absent by the word of ${acks.join(", ")}, none of them an owner` };
+  const sure = acks.filter((id) => !full.includes(id) && !damaged.includes(id));
+  if (read.kind === "get" && !isDeleted && !hasAnyOwner(key, sure, evidence)) {
+    const message = `was absent by the word of ${sure.join(", ")}, none of them an owner`;
+    return hasAnyOwner(key, full, evidence) ? { message, isDueToFullOwner: true } : { message };
   }
   // A node that holds a hint for the delete may since have become an owner without hearing of it,
   // so it is still treated as a stand-in.
