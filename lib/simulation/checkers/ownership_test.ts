@@ -40,6 +40,17 @@ Deno.test("ownership: ranges with too few owners are reported", () => {
   assert.equal(others.length, 3);
 });
 
+Deno.test("ownership: owners that leave out a zone are reported", () => {
+  const { state } = ringOf(["n1", "n2", "n3", "n4"]);
+  const members = state.members.map((each) => ({ ...each, zone: each.id === "n4" ? "b" : "a" }));
+  assert.deepEqual(findings(new Ring({ ...state, members }, 3)), []);
+  const blind = Object.assign(new Ring({ ...state, members }, 3), { zoneCount: 1 });
+  assert.match(
+    findings(blind).join(),
+    /^range \d has the owners n1,n2,n3, which leave out a zone$/,
+  );
+});
+
 Deno.test("ownership: nodes with different rings at the end are reported", () => {
   const [found] = findings(ringOf(["n1", "n2", "n3"]), ringOf(["n1", "n3", "n2"]));
   assert.match(found ?? "", /2 different rings/);
