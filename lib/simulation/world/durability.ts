@@ -6,7 +6,9 @@
 import { type StateLine, stateOf } from "../../dynamo/gossip/gossip_core.ts";
 import { isNewer, isNewerToken } from "../../dynamo/membership/membership.ts";
 import type { MembershipState } from "../../dynamo/membership/membership_state.ts";
+import type { Replica } from "../../dynamo/replica.ts";
 import { isWithin } from "../../dynamo/ring/ownership.ts";
+import type { Boot } from "../../dynamo/types/boot.ts";
 import type { Effect } from "../../dynamo/types/events.ts";
 import type { Life } from "../../dynamo/types/life.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
@@ -50,6 +52,20 @@ export function notYetDurable(
   if (unsaved !== null || life === null) return unsaved;
   const isLifeSaved = life.incarnation <= disk.incarnation && life.dataId === disk.dataId;
   return isLifeSaved ? null : `incarnation ${life.incarnation} over ${life.dataId}`;
+}
+
+/**
+ * Throws if a node that has just been created would not save again what its disk holds of its
+ * recovery. A field that is saved but not loaded is otherwise missed only in rare runs.
+ */
+export function requireLoaded({ self, membership }: Boot, replica: Replica): void {
+  if (membership === undefined) return;
+  const { state: _state, marks: _marks, peers: _peers, ...stored } = membership;
+  const loaded: Record<string, unknown> = replica["node"].recovery.document();
+  for (const [field, value] of Object.entries(stored)) {
+    if (JSON.stringify(loaded[field]) === JSON.stringify(value)) continue;
+    throw new Error(`Node ${self} has started without the field ${field} that its disk holds`);
+  }
 }
 
 function isStored(message: Message): boolean {

@@ -17,6 +17,7 @@ import type { SeededRandom } from "../../random/seeded.ts";
 import type { SimulatedDisk } from "./disk.ts";
 import type { DiskWatcher } from "./disk_operations.ts";
 import { CALL_IDS_FROM, CountedRandom, type Dice } from "./dice.ts";
+import { requireLoaded } from "./durability.ts";
 import { copyFields } from "../../copy_fields.ts";
 
 /** Where the answer to a request goes. */
@@ -160,6 +161,7 @@ export class Machine {
     const config = { ...initialConfig.config, ...this.ownConfig };
     const own = this.ownConfig === undefined ? initialConfig : { ...initialConfig, config };
     this.replica = this.started = new Replica(own, random, boot, rules);
+    requireLoaded(boot, this.replica);
     this.timerDue = Infinity;
     this.timerScheduled = Infinity;
     this.isTimerQueued = false;
