@@ -148,13 +148,14 @@ export const FAILURE_DETECTION = defineExperiment({
       };
       simulation.inject({ kind: "pause", atMs: begunMs, forMs: downMs, node: dead });
       while (believers.size < nodes - 1 && cluster.nowMs < begunMs + downMs) simulation.step();
+      // A suspicion after the freeze has ended is a mistake, and no detection.
+      simulation.tracer = null;
       if (believers.size === 0) unnoticed++;
       if (believers.size === nodes - 1) allMs.push(cluster.nowMs - begunMs);
       // Wait until the node is back and has sent enough heartbeats again.
       cluster.runFor(downMs + 30 * intervalMs - (cluster.nowMs - begunMs));
       onProgress((i + 1) / freezes);
     }
-    simulation.tracer = null;
     const mean = (values: readonly number[]) =>
       values.length === 0 ? null : rounded(values.reduce((a, b) => a + b, 0) / values.length);
     const row: Row = {
