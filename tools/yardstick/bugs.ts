@@ -198,7 +198,7 @@ const VERSIONS: readonly Bug[] = [{
   file: "records/local_records.ts",
   text: "if (sent.length > 0) this.owner.actors.onSentLost();",
   replacement: ";",
-  checker: "no-lost-write",
+  checker: "unique-dots",
   steps: [[300, "put", "n1"], [500, "put", "n1"], [1_000, "put", "n1"]],
   faults: [{ kind: "disk-full", atMs: 400, forMs: 300, node: "n1" }],
 }, {
@@ -207,7 +207,7 @@ const VERSIONS: readonly Bug[] = [{
   file: "context/actors.ts",
   text: "`${self}/${dataId}/${incarnation}-${bootNumber.toString(36)}.`",
   replacement: "`${self}/${dataId}/`",
-  checker: "no-lost-write",
+  checker: "unique-dots",
   steps: [[300, "put", "n1"], [500, "put", "n1"], [1_500, "put", "n1"]],
   faults: [
     { kind: "disk-slow", atMs: 400, forMs: 200, node: "n1", factor: 100 },
@@ -219,7 +219,7 @@ const VERSIONS: readonly Bug[] = [{
   file: "records/former_actors.ts",
   text: "!hasSeenAll",
   replacement: "false",
-  checker: "no-lost-write",
+  checker: "unique-dots",
   config: { ...SLOPPY, n: 1, r: 1, w: 1 },
   steps: [[500, "put", "n1"], [4_000, "put", "n1", 1]],
   faults: [down("n2", 400, 300), down("n2", 3_900, 300)],

@@ -190,11 +190,11 @@ export class Writes {
 
   onReply(conversation: Conversation, put: PutCoordinator, from: NodeId, reply: PeerReply): void {
     const { now } = this.node.out;
-    if (reply.status === "stored" && reply.twins?.some((dot) => put.dot && sameDot(dot, put.dot))) {
-      return this.onTwin(conversation, put, from);
-    }
-    if (reply.status === "stored") put.addAck(from, now);
-    else {
+    if (reply.status === "stored") {
+      const hasTwin = reply.twins?.some((dot) => put.dot !== undefined && sameDot(dot, put.dot));
+      if (hasTwin) return this.onTwin(conversation, put, from);
+      put.addAck(from, now);
+    } else {
       put.addFailure(from, reasonOf(reply), now);
       this.replace(conversation, put, from);
     }

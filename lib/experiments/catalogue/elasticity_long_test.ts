@@ -23,7 +23,10 @@ const transfersMoveNoData = (dropsCopies: boolean) =>
       const given = reply.status === "keys" ? { ...reply, keys: [] } : reply;
       RangeReceiver.prototype.onReply.call(this, conversation, transfer, given);
     };
-    if (dropsCopies) orphanedReplicas["send"] = orphanedReplicas["confirm"];
+    if (!dropsCopies) return;
+    orphanedReplicas["send"] = function (this: typeof orphanedReplicas, { listed, owner }) {
+      this["confirm"](listed, owner);
+    };
   });
 
 function failed(rows: readonly Row[]): string[] {
