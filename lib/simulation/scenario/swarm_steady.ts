@@ -98,7 +98,7 @@ function drawPace(
 }
 
 function drawConfig(random: SeededRandom): Partial<ClusterConfig> {
-  return {
+  const config = {
     ...chance(random, 0.2) && { partitioning: pick(random, PARTITIONINGS) },
     sloppy: chance(random, 0.75),
     adaptiveGossip: chance(random, 0.15),
@@ -108,6 +108,9 @@ function drawConfig(random: SeededRandom): Partial<ClusterConfig> {
     scrubIntervalMs: pick(random, [250, 500]),
     reapIntervalMs: pick(random, [2_000, 5_000, 10_000]),
   };
+  // If no tombstone is ever due, they pile up, and frequent searches would take most of the time.
+  const isReaped = config.tombstoneGraceMs < MINUTES.max * 60_000;
+  return isReaped ? config : { ...config, reapIntervalMs: 60_000 };
 }
 
 /** Draws other settings for one or two nodes, in half of the runs. */
