@@ -5,11 +5,10 @@
  * Each bound counts from the end of the last fault or move of ranges. It holds even if the disks
  * are busy throughout, provided that messages and disk accesses are *prompt*: none takes longer
  * than {@link delayMsMax}, and on average they take at most {@link meanDelayMsMax}.
+ *
+ * The bounds take only settings from the core, and none of its constants. Otherwise a wrong
+ * constant would move the very bound that should expose it.
  */
-import { silenceIntervalsMax } from "../dynamo/gossip/failure_detector.ts";
-import { ADAPTIVE_MAX } from "../dynamo/gossip/gossip_core.ts";
-import { TURNS_PER_SHARE } from "../dynamo/repair/least_share.ts";
-import { eraMsOf } from "../dynamo/repair/reaping.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import { KNOBS, type Knobs } from "../dynamo/types/knobs.ts";
 
@@ -27,6 +26,12 @@ export interface NodeSize {
 
 /** The rounds of gossip within which news reaches every member. */
 export const SPREAD_ROUNDS = 10;
+/** On a busy disk, each kind of background work must take one turn in this many. */
+const TURNS_PER_SHARE = 4;
+/** Adaptive gossip may wait this many configured intervals between two rounds. */
+const ADAPTIVE_MAX = 4;
+/** In a large cluster, an era of reaping may last this long for each peer. */
+const ERA_MS_PER_PEER = 10;
 /**
  * The messages and disk accesses, one after the other, that are allowed for one *errand*: to find
  * and repair one key, to deliver one hint, or to begin and end the transfer of one range.
@@ -94,8 +99,8 @@ export function reapingMs(
     watchMs + repairMs(config, size, knobs, missed),
   );
   const searches = Math.ceil((size.keys + 1) / (knobs.reapPagesPerLook * knobs.pageRecords));
-  const searchMs = TURNS_PER_SHARE * config.reapIntervalMs +
-    ROUND_ERAS * eraMsOf(config, knobs, size.peers);
+  const eraMs = Math.max(knobs.timeoutsPerEra * config.timeoutMs, ERA_MS_PER_PEER * size.peers);
+  const searchMs = TURNS_PER_SHARE * config.reapIntervalMs + ROUND_ERAS * eraMs;
   // Two passes over the disk, because the first may just have gone past the tombstone.
   return readyMs + 2 * searches * searchMs;
 }
@@ -122,6 +127,14 @@ export function moveMs(config: ClusterConfig, size: NodeSize): number {
 /** Returns the time within which a node's peers store that its disk has taken further writes. */
 export function witnessingMs(config: ClusterConfig, knobs: Knobs = KNOBS): number {
   return spreadMs(config) + knobs.livesSavedEveryMs;
+}
+
+/**
+ * Returns the longest silence, in gossip intervals, for which a peer may still be believed up,
+ * whatever gaps between its heartbeats the failure detector has measured.
+ */
+export function silenceIntervalsMax(phiThreshold: number): number {
+  return 7 + 2 * phiThreshold;
 }
 
 /** Returns the time within which every running member believes that a dead node is down. */

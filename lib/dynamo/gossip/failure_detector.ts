@@ -227,16 +227,6 @@ function usualGapOf(peer: Peer): UsualGap {
   return peer.usual = { mean, deviation };
 }
 
-/**
- * Returns the longest silence, in gossip intervals, after which a peer is believed down, whatever
- * gaps have been measured. No gap counts as longer than `gapMax`. So the mean is at most that, and
- * the deviation at most half of it.
- */
-export function silenceIntervalsMax(phiThreshold: number): number {
-  const limit = deviationsAt(phiThreshold);
-  return gapMax(limit) + limit * Math.max(DEVIATION_MIN, gapMax(limit) / 2);
-}
-
 /** Returns the shortest silence at which a peer can be believed down, in gossip intervals. */
 function gapMax(limit: number): number {
   return LEAST.mean + limit * LEAST.deviation;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { FailureDetector, phiOf, silenceIntervalsMax } from "./failure_detector.ts";
+import { silenceIntervalsMax } from "../../health/time_bounds.ts";
+import { FailureDetector, phiOf } from "./failure_detector.ts";
 
 const SECOND = 1_000_000;
 
@@ -35,7 +36,7 @@ Deno.test("detector: a node is up with regular heartbeats, down without, and up 
 Deno.test("detector: whatever gaps it has seen, it believes a node down after the stated silence", () => {
   const gaps = fc.array(fc.constantFrom(0, 0.5, 1, 6, 30, 600), { maxLength: 120 });
   fc.assert(
-    fc.property(gaps, fc.constantFrom(0.5, 3, 8, 16), (seconds, phiThreshold) => {
+    fc.property(gaps, fc.constantFrom(0.5, 3, 8, 10, 16, 100), (seconds, phiThreshold) => {
       const made = new FailureDetector({ phiThreshold, phiWindow: 100 });
       made.watch("a", SECOND, 0);
       let now = 0;

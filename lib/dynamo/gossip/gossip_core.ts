@@ -85,7 +85,7 @@ interface Reconciliation {
 
 /** The bounds of the adaptive gossip interval, as multiples of the configured interval. */
 const ADAPTIVE_MIN = 0.25;
-export const ADAPTIVE_MAX = 4;
+const ADAPTIVE_MAX = 4;
 /** The factor by which the adaptive interval grows after each interval without a change. */
 const ADAPTIVE_RELAX = 1.25;
 

@@ -6,7 +6,7 @@
  */
 
 /** On a busy disk, each kind of background work takes one turn in this many. */
-export const TURNS_PER_SHARE = 4;
+const TURNS_PER_SHARE = 4;
 
 export class LeastShare {
   /** The turns that the work has passed up since it last took one. */

@@ -32,9 +32,7 @@
  */
 import type { NodeContext } from "../node_context.ts";
 import { isDeleted } from "../records/stored_state.ts";
-import type { ClusterConfig } from "../types/config.ts";
 import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
-import type { Knobs } from "../types/knobs.ts";
 import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
 import { pastOf, type Siblings } from "../versions/versions.ts";
@@ -149,8 +147,8 @@ export class Reaping {
   }
 
   private get eraMs(): number {
-    const { config, knobs, peers } = this.node;
-    return eraMsOf(config, knobs, peers.length);
+    const { config: { timeoutMs }, knobs, peers } = this.node;
+    return Math.max(knobs.timeoutsPerEra * timeoutMs, ERA_MS_PER_MEMBER * peers.length);
   }
 
   /** True if all peers seem up. Reaping a tombstone needs answers from every member. */
@@ -393,11 +391,6 @@ export class Reaping {
     for (const member of call.waiting) if (!byOwner.has(member)) call.waiting.delete(member);
     this.send(call, (owner) => ({ method: "reap.drop", keys: byOwner.get(owner) ?? [] }));
   }
-}
-
-/** Returns the least time between two raises of the era by one node, which has this many peers. */
-export function eraMsOf({ timeoutMs }: ClusterConfig, knobs: Knobs, peers: number): number {
-  return Math.max(knobs.timeoutsPerEra * timeoutMs, ERA_MS_PER_MEMBER * peers);
 }
 
 function digestOf({ key, siblings }: StoredRecord): TreeHash {
