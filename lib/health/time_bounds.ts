@@ -41,6 +41,8 @@ const DELAYS_PER_ERRAND = 25;
 const LISTINGS_PER_RANGE = 64;
 /** The request timeouts for which hints may be held back after an overload (`Hedges.isPacing`). */
 const PACING_TIMEOUTS = 60;
+/** On a busy disk, the scan for copies that a node does not own may pause this long per page. */
+const BUSY_PAGE_MS = 250;
 /** The eras that a round of reaping may take, from its first step until the tombstones are gone. */
 const ROUND_ERAS = 6;
 
@@ -109,9 +111,16 @@ export function reapingMs(
  * Returns the time within which a node delivers its hints, and drops its copies of keys that it
  * does not own. `copies` is the number of those records.
  */
-export function handoffMs(config: ClusterConfig, copies: number): number {
+export function handoffMs(
+  config: ClusterConfig,
+  size: NodeSize,
+  knobs: Knobs = KNOBS,
+  copies: number = size.keys,
+): number {
+  // A copy without a hint is found only by a scan of the disk, which may just have gone past it.
+  const pages = 2 * Math.ceil((size.keys + 1) / knobs.pageRecords);
   return PACING_TIMEOUTS * config.timeoutMs + 2 * config.handoffIntervalMs +
-    copies * config.patienceMs;
+    copies * config.patienceMs + pages * (BUSY_PAGE_MS + knobs.moveTickMs);
 }
 
 /**

@@ -15,7 +15,7 @@ Deno.test("times under load: the examples are the bounds for the default setting
   const minutes = [
     bounds.repairMs(config, size, undefined, 100),
     bounds.scrubMs(config, size),
-    bounds.handoffMs(config, 100),
+    bounds.handoffMs(config, size, undefined, 100),
     bounds.reapingMs(config, size) - config.tombstoneGraceMs,
     bounds.moveMs(config, size),
     bounds.witnessingMs(config),

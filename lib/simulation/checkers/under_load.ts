@@ -6,6 +6,7 @@
  * `steady/watch.ts` gathers the findings during the run. A case counts as examined only if the calm
  * lasted until its deadline, so short runs examine nothing.
  */
+import { whyNotPrompt } from "../steady/calm.ts";
 import type { Subject } from "../steady/watch.ts";
 import { always, type Checker } from "./checker.ts";
 
@@ -30,9 +31,13 @@ function checkerOf(name: string, about: string, subjects: readonly Subject[]): C
     name,
     about,
     asserted: always,
-    check({ watch }) {
+    check({ scenario, watch }) {
       const verdicts = subjects.flatMap((subject) => watch?.verdictOn(subject) ?? []);
+      // One note speaks for all these checkers.
+      const isFirst = name === UNDER_LOAD[0]?.name && scenario.config.gossipIntervalMs > 0;
+      const why = isFirst ? whyNotPrompt(scenario) : null;
       return {
+        ...why !== null && { note: `no time under load, and no suspicion, is judged: ${why}` },
         examined: verdicts.reduce((sum, { examined }) => sum + examined, 0),
         findings: verdicts.flatMap(({ findings }) => findings.map((message) => ({ message }))),
       };

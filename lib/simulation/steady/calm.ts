@@ -72,9 +72,15 @@ function isOutage(fault: Fault): boolean {
   return fault.kind === "pause" || (isInGroup(fault, "outage") && "downMs" in fault);
 }
 
-/** True if the scenario's messages and disk accesses are prompt on average, and never queue. */
-export function isPrompt({ config, network, disk, capacity }: Scenario): boolean {
-  if (capacity !== undefined || network.bytesPerSecond !== undefined) return false;
+/**
+ * Returns why the scenario's messages or disk accesses need not be prompt, or null if they are
+ * prompt on average and never queue.
+ */
+export function whyNotPrompt({ config, network, disk, capacity }: Scenario): string | null {
+  if (capacity !== undefined) return "the nodes have a capacity, so messages may queue";
+  if (network.bytesPerSecond !== undefined) {
+    return "the links have a bandwidth, so messages may queue";
+  }
   const near = parseLegs(network.latency);
   const delaysMs = [
     ...[near, near.far ?? near].flatMap((legs) =>
@@ -83,5 +89,7 @@ export function isPrompt({ config, network, disk, capacity }: Scenario): boolean
     ...new ZoneLatency(network.zones).all.map((latency) => latency.mean()),
     ...[disk.load, disk.store].map((spec) => parseDistribution(spec).mean()),
   ];
-  return Math.max(...delaysMs) <= meanDelayMsMax(config);
+  const limitMs = meanDelayMsMax(config);
+  if (Math.max(...delaysMs) <= limitMs) return null;
+  return `messages or disk accesses take more than ${limitMs} ms on average`;
 }

@@ -63,7 +63,7 @@ export function upkeepLeft(world: World): Obligations[] {
   const found = surveyDisks(world);
   const missed = found.repair.length;
   const repairMs = bounds.repairMs(config, size, knobs, missed);
-  const handoffMs = bounds.handoffMs(config, found.handoff.length);
+  const handoffMs = bounds.handoffMs(config, size, knobs, found.handoff.length);
   const withinMs = {
     repair: repairMs,
     comparison: repairMs,

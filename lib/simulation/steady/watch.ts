@@ -17,7 +17,7 @@ import type { Scenario } from "../scenario/scenario.ts";
 import type { History } from "../workload/history.ts";
 import { activeReplicasOf } from "../world/running.ts";
 import type { World } from "../world/world.ts";
-import { isPrompt, type Weather, weatherOf } from "./calm.ts";
+import { type Weather, weatherOf, whyNotPrompt } from "./calm.ts";
 import {
   type Duty,
   movesUnfinished,
@@ -84,7 +84,8 @@ export class SteadyWatch {
   private stateAt = 0;
 
   constructor(private readonly scenario: Scenario) {
-    this.nextAt = scenario.config.gossipIntervalMs > 0 && isPrompt(scenario) ? 0 : Infinity;
+    const canJudge = scenario.config.gossipIntervalMs > 0 && whyNotPrompt(scenario) === null;
+    this.nextAt = canJudge ? 0 : Infinity;
   }
 
   clone(): SteadyWatch {
