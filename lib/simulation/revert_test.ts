@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { runScenario } from "./run.ts";
 import { parseScenario } from "./scenario/scenario.ts";
+import { editable, Timeline } from "./time_machine/timeline.ts";
 import { stateless } from "./world/fault_hook.ts";
 
 const CONFIG = {
@@ -52,6 +53,16 @@ Deno.test("a reverted node starts again, refills its disk, and loses no later pu
   const { count, values } = play({ operations, faults: [REVERT] });
   assert.deepEqual([count("n1 reverted"), count("n1 caught-up"), count("dot-reused")], [1, 1, 0]);
   assert.deepEqual(values, ["three", "two"]);
+});
+
+Deno.test("the time machine marks the twins, and the moment at which the node finds out", () => {
+  const operations = [...TWO_WRITES, op(30_000, "put", "n1", "three")];
+  const workload = { kind: "script", clients: 1, operations };
+  const input = { nodes: 3, config: CONFIG, workload, faults: [REVERT], durationMs: 35_000 };
+  const timeline = Timeline.start(editable(parseScenario({ ...input, endWhenIdle: false })));
+  while (!timeline.advance(100_000));
+  const texts = timeline.marks.map(({ text }) => text).join("\n");
+  assert.match(texts, /two versions of k that have the same dot[^]*n1 finds that it was put back/);
 });
 
 Deno.test("a put under a dot that is taken fails, asks no stand-in, and the next put succeeds", () => {

@@ -59,6 +59,10 @@ function textOf(
       return `${node} compared Merkle trees with ${peer}: ${rangesDiffering} of ` +
         `${plural(ranges, "range")} differed, ${plural(keysRepaired, "key")} repaired`;
     }
+    case "dot-reused":
+      return `${node} keeps two versions of ${observation.key} that have the same dot`;
+    case "reverted":
+      return `${node} finds that it was put back to a snapshot with its memory, and starts again`;
     case "recovering":
       return `${node} finds that its disk lacks data, and copies it from the other owners`;
     case "caught-up":
