@@ -29,7 +29,10 @@ export function readScenarioFault(fields: Fields, nodes: readonly string[]): Fau
   const kind = fields.oneOf("kind", FAULT_KINDS);
   const { group } = FAULTS[kind];
   if (needsBackup(kind) || group === "membership" || group === "clock") {
-    fields.fail("everyMs", "left out, as restores, and changes of members or clocks, cannot recur");
+    fields.fail(
+      "everyMs",
+      "left out, as restores, reverts, and changes of members or clocks cannot recur",
+    );
   }
   return {
     ...readFault(fields, nodes, true),

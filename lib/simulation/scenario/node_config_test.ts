@@ -27,9 +27,12 @@ Deno.test("node config: what the checkers could not judge is refused, with what 
   const refusals = [
     [{ n9: {} }, /nodeConfig\.n9 must be left out/],
     [{ n1: { w: 1 } }, /nodeConfig\.n1\.w must be left out, as known fields here are .*gossipInt/],
-    [{ n1: { gossipIntervalMs: 2_000 } }, /gossipIntervalMs must be a whole number from 1 to 1000/],
+    [
+      { n1: { gossipIntervalMs: 2_000 } },
+      /gossipIntervalMs must be at most config.gossipIntervalMs/,
+    ],
     [{ n1: { reapIntervalMs: 0 } }, /reapIntervalMs must be a whole number from 1 to 5000/],
-    [{ n1: { scrubIntervalMs: 5 } }, /scrubIntervalMs must be a whole number from 0 to 0/],
+    [{ n1: { scrubIntervalMs: 5 } }, /scrubIntervalMs must be left out, as .* turns that work off/],
     [{ n1: { tombstoneGraceMs: 100 } }, /tombstoneGraceMs must be a whole number from 2000 to/],
   ] as const;
   for (const [nodeConfig, message] of refusals) {
