@@ -1,5 +1,6 @@
 /** Tests machines that are put back to a snapshot with their memory: the fault `revert`. */
 import assert from "node:assert/strict";
+import { alterReplica } from "./mutants/patches.ts";
 import { runScenario } from "./run.ts";
 import { parseScenario } from "./scenario/scenario.ts";
 import { editable, Timeline } from "./time_machine/timeline.ts";
@@ -133,4 +134,46 @@ Deno.test("a node that starts again without a revert is a violation", () => {
   const config = { gossipIntervalMs: 20 };
   const { violations } = runScenario(parseScenario({ config }), { hook });
   assert.match(violations[0].message, /reports a revert, but had none/);
+});
+
+const wipe = (atMs) => ({ kind: "wipe", atMs, node: "n3", downMs: 1_000 });
+const RESTART = { kind: "crash", atMs: 20_000, node: "n1", downMs: 500 };
+
+/** Puts six keys with N = W = 2. Returns the holes that the run meets, and its violations. */
+function withTwoOwners(putAtMs, faults, hook?) {
+  const operations = [..."abcdef"].map((key, i) => op(putAtMs + 100 * i, "put", "n1", "one", key));
+  const scenario = parseScenario({
+    nodes: 3,
+    config: { ...CONFIG, n: 2, r: 1, w: 2 },
+    workload: { kind: "script", clients: 1, operations },
+    durationMs: 50_000,
+    endWhenIdle: false,
+    convergeWithinMs: 120_000,
+    faults,
+  });
+  const { holes, violations } = runScenario(scenario, hook && { hook });
+  return [
+    ...holes.map(({ hole, checker }) => `${hole} in ${checker}`),
+    ...new Set(violations.map(({ checker }) => `${checker} fails`)),
+  ];
+}
+
+Deno.test("a refill from a reverted node that is not told yet may raise no doubt", () => {
+  const outcome = withTwoOwners(15_000, [wipe(29_000), REVERT]);
+  assert.deepEqual(outcome, ["backup-unnoticed in honest-health"]);
+});
+
+Deno.test("a doubt is due if the reverted node is told without a new start", () => {
+  const faults = [RESTART, wipe(29_000), REVERT];
+  const forgetful = alterReplica(({ parts: { recoveryDriver } }) => {
+    recoveryDriver.copying.onListed = () => {};
+  });
+  assert.deepEqual(withTwoOwners(15_000, faults), []);
+  assert.deepEqual(withTwoOwners(15_000, faults, forgetful), ["honest-health fails"]);
+});
+
+Deno.test("a refill before the snapshot raises a needless doubt only if a restart follows", () => {
+  assert.deepEqual(withTwoOwners(500, [wipe(2_000), REVERT]), []);
+  const outcome = withTwoOwners(500, [wipe(2_000), RESTART, REVERT]);
+  assert.deepEqual(outcome, ["backup-unnoticed in honest-health"]);
 });

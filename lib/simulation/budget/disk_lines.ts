@@ -2,6 +2,7 @@
  * The lines of the fault budget (`lines.ts`) for disks that are destroyed or get older contents.
  */
 import { isWithin } from "../../dynamo/ring/ownership.ts";
+import { usOf } from "../../faults/link_rules.ts";
 import { type Evidence, ownersCount } from "../checkers/checker.ts";
 import { isRefillOverdue } from "../checkers/copies.ts";
 import { restoresIn } from "../checkers/snapshots_hold.ts";
@@ -121,6 +122,7 @@ export function backupUnnoticed(point: RingPoint, evidence: Evidence): Overrun[]
     ...staleReadsAfter(rollback, point, evidence),
     ...missedDoubtsAfter(rollback, news),
     ...falseDoubtsAfter(rollback, news),
+    ...miscountedRefills(rollback, point, evidence),
   ]);
 }
 
@@ -132,19 +134,15 @@ function staleReadsAfter(
   { changes }: RingPoint,
   evidence: Evidence,
 ): Overrun[] {
-  const { news, record, scenario } = evidence;
+  const { news, scenario } = evidence;
   const { n, w } = scenario.config;
   const { node } = rollback;
-  const hasUndone = (swap: LogEntry, write: Operation): boolean =>
-    record.copies.destructionsOf(write).some((each) =>
-      each.node === swap.node && covers(each, swap.at)
-    );
   const copiesLeft = (write: Operation): number => {
-    const swaps = news.unnoticedRollbacks.filter((swap) => hasUndone(swap, write));
+    const swaps = news.unnoticedRollbacks.filter((swap) => hasUndone(swap, write, evidence));
     return write.options.w - new Set(swaps.map((swap) => swap.node)).size;
   };
   const mayBeMissed = (write: Operation, r: number): boolean =>
-    hasUndone(rollback, write) && copiesLeft(write) + r <= ownersCount(evidence);
+    hasUndone(rollback, write, evidence) && copiesLeft(write) + r <= ownersCount(evidence);
   const isHandedOn = changes.some(({ at, senders }) => at > rollback.at && senders.includes(node));
   // With W = N > 1, a node answers no strict read before a peer has answered its boot check.
   const servesAfter = n === 1 || w < n ? "wait" : "wait-and-answer";
@@ -152,6 +150,11 @@ function staleReadsAfter(
     const overrun: Overrun = { from, appliesTo: mayBeMissed, suspends: FRESHNESS_RULES };
     return isHandedOn ? overrun : { ...overrun, to, node };
   });
+}
+
+function hasUndone(swap: LogEntry, write: Operation, { record }: Evidence): boolean {
+  return record.copies.destructionsOf(write)
+    .some((each) => each.node === swap.node && covers(each, swap.at));
 }
 
 /**
@@ -182,6 +185,38 @@ function falseDoubtsAfter({ at, diskAt: backupAt = at }: LogEntry, news: News): 
     .filter(({ hasLeft, to }) => hasLeft && to < NEVER)
     .filter(({ node }) => news.nextTimeOf("swap", node, backupAt) < at)
     .map(({ node }) => ({ from: at, node, suspends: ["false-doubt"] }));
+}
+
+/**
+ * Returns the overruns in which a rolled-back node is wrong about who has refilled the range from
+ * its older disk. Only its process remembers that (`Copying.copiers`), so:
+ *
+ * - A doubt may be missed if the node starts again between the refill and the news of the rollback.
+ *   A reverted node that reboots always does.
+ * - A needless doubt may arise if a reverted process goes on, and remembers a refill from before
+ *   its snapshot.
+ */
+function miscountedRefills(rollback: LogEntry, point: RingPoint, evidence: Evidence): Overrun[] {
+  const { news, scenario: { config } } = evidence;
+  const { node, at, diskAt: backupAt = at } = rollback;
+  const listings = news.entriesOf("listing").filter(({ peer, range }) =>
+    peer === node && range && isWithin(point.position, range.start, range.end)
+  );
+  const isForgotten = news.unnoticedPeriods(rollback).some(({ from, to }) => {
+    const startsAt = news.nextTimeOf("start", node, from + 1);
+    const isCutShort = startsAt <= to || news.nextTimeOf("reboot", node, from) <= startsAt;
+    // The log has the time at which a listing was sent, not when it arrived.
+    const period = { from: from - usOf(config.timeoutMs), to };
+    return startsAt < NEVER && isCutShort && listings.some((each) => covers(period, each.at));
+  });
+  const life = news.livesOf(node).find((each) => covers(each, backupAt));
+  const isOutdated = news.reverts.includes(rollback) && life !== undefined && life.to < at &&
+    listings.some((each) => covers({ from: life.from, to: backupAt }, each.at));
+  const appliesTo = (write: Operation): boolean => hasUndone(rollback, write, evidence);
+  return [
+    ...isForgotten ? [{ from: at, node, appliesTo, suspends: ["doubt"] }] : [],
+    ...isOutdated ? [{ from: at, node, suspends: ["false-doubt"] }] : [],
+  ];
 }
 
 /**

@@ -175,7 +175,7 @@ export interface Finding extends Omit<Violation, "checker"> {
   readonly since?: number;
   readonly at?: number;
   /** A second possible cause of the finding. The budget tries it if nothing excuses `rule`. */
-  readonly otherwise?: Pick<Finding, "rule" | "nodes">;
+  readonly otherwise?: Pick<Finding, "rule" | "nodes" | "position">;
 }
 
 interface Examination {

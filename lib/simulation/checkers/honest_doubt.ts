@@ -128,10 +128,12 @@ export function falseDoubts(evidence: Evidence): Finding[] {
     .filter(({ missing, node, at }) =>
       news.mustHaveSavedEra(node, at) || !missing.some((id) => wasRemoved(id, evidence))
     )
-    .map(({ missing: nodes, at }) => {
+    .map(({ missing: nodes, at, ranges: [range] }) => {
       const message = `at ${at} µs a range was in doubt for the disks of ${nodes.join(", ")}, ` +
         'although no disk had gone missing between the loss of another and "Healthy"';
-      return { message, nodes, at, rule: "false-doubt" };
+      // The cause may lie in any range that has moved, or in the range that is in doubt.
+      const otherwise = range && { otherwise: { position: range.start } };
+      return { message, nodes, at, rule: "false-doubt", ...otherwise };
     });
 }
 
