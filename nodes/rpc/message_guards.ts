@@ -220,6 +220,7 @@ const RESULT = g.variants<Result, "status">("status", {
     keys: g.list(KEY_DIGEST),
     next: g.nullable(PLACE),
     large: g.optional(g.list(g.tuple([KEY, g.COUNT, g.COUNT]))),
+    copying: g.FLAG,
     incomplete: g.FLAG,
     bootNumber: g.optional(g.COUNT),
     missing: g.optional(MISSING_DISKS),

@@ -356,7 +356,8 @@ export class AntiEntropy {
       return;
     }
     if ("request" in scan.asker) {
-      this.node.out.respond(scan.asker.request, { status: "keys", ...page });
+      const copying = this.repairs.isCopying(scan.range) ? { copying: true } as const : {};
+      this.node.out.respond(scan.asker.request, { status: "keys", ...page, ...copying });
       return;
     }
     const conversation = this.node.conversations.find(scan.asker.exchange, Exchange);

@@ -53,8 +53,8 @@ export interface DifferingKey {
   readonly atPeer: boolean;
   /** The size of the larger of the two records: 0 if both are small, and null if it is unknown. */
   readonly bytes: number | null;
-  /** True if this node's record is large, and the peer has none or a large one that seems older. */
-  readonly isLargeAndAhead: boolean;
+  /** The side that has no record, or seems to have the older one; null if both have small ones. */
+  readonly behind: Side | null;
 }
 
 /** One page of the keys that one side has in some leaves. */
@@ -73,6 +73,8 @@ export class Exchange {
   /** The number of key repairs that have begun and not ended. */
   repairing = 0;
   listing: Listing | null = null;
+  /** True if the peer has said, with its latest page of keys, that it is copying their range. */
+  isPeerCopying = false;
   /** The ranges under each combined Merkle root, by group, until those roots are compared. */
   private groups: ReadonlyMap<number, readonly number[]> | null = null;
   /** The ranges of each group whose combined root differs. Their own roots are yet to be sent. */
@@ -190,9 +192,10 @@ export class Exchange {
   }
 
   /** Adds a page of one side's keys. Once both lists are complete, queues the keys that differ. */
-  onKeys(side: Side, { keys, next, large }: KeyPage): void {
+  onKeys(side: Side, { keys, next, large, copying }: KeyPage): void {
     const { listing } = this;
     if (listing === null) return;
+    if (side === "theirs") this.isPeerCopying = copying === true;
     for (const [key, hash] of keys) listing[side].set(key, hash);
     if (large === undefined) listing.isSized = false;
     for (const record of large ?? []) listing.large[side].set(record[0], record);
@@ -240,14 +243,12 @@ export class Exchange {
   }
 }
 
-function describe(key: string, { theirs, large, isSized }: Listing): DifferingKey {
+function describe(key: string, { own, theirs, large, isSized }: Listing): DifferingKey {
   const atPeer = theirs.has(key);
   const [, ownBytes = 0, ownStampUs = 0] = large.own.get(key) ?? [];
   const [, theirBytes = 0, theirStampUs = Infinity] = large.theirs.get(key) ?? [];
-  return {
-    key,
-    atPeer,
-    bytes: atPeer && !isSized ? null : Math.max(ownBytes, theirBytes),
-    isLargeAndAhead: ownBytes > 0 && (!atPeer || ownStampUs > theirStampUs),
-  };
+  const bytes = atPeer && !isSized ? null : Math.max(ownBytes, theirBytes);
+  // A listing tells the stamps of large records only.
+  if (bytes === 0 && atPeer && own.has(key)) return { key, atPeer, bytes, behind: null };
+  return { key, atPeer, bytes, behind: !atPeer || ownStampUs > theirStampUs ? "theirs" : "own" };
 }

@@ -78,9 +78,9 @@ Deno.test("exchange: it goes down to the leaves that differ, and finds the keys 
     { ...common, changed: 2, theirs: 1 },
   );
   assert.deepEqual(toRepair.toSorted((a, b) => a.key < b.key ? -1 : 1), [
-    { key: "changed", atPeer: true, bytes: 0, isLargeAndAhead: false },
-    { key: "own", atPeer: false, bytes: 0, isLargeAndAhead: false },
-    { key: "theirs", atPeer: true, bytes: 0, isLargeAndAhead: false },
+    { key: "changed", atPeer: true, bytes: 0, behind: null },
+    { key: "own", atPeer: false, bytes: 0, behind: "theirs" },
+    { key: "theirs", atPeer: true, bytes: 0, behind: "own" },
   ]);
   assert.deepEqual([asked.leaves, differing], [3, 1]);
   assert.ok(asked.nodes <= 7, "the root, and at most three nodes on each of two levels");

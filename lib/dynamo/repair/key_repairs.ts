@@ -2,12 +2,15 @@
 import type { Mover, Turn } from "../context/record_window.ts";
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
-import type { NodeId } from "../types/ids.ts";
+import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { StoredRecord } from "../types/records.ts";
 import { valueBytes } from "../versions/value_bytes.ts";
 import { sameSiblings } from "../versions/versions.ts";
 import type { DifferingKey, Exchange } from "./exchange.ts";
+
+/** Copies are stalled after this many `timeoutMs` without a record. A value of 1 MiB may take 9. */
+const TIMEOUTS_STALLED = 10;
 
 /**
  * The repair of one key that differs. This node fetches and merges the peer's record, and sends the
@@ -42,21 +45,36 @@ interface Exchanges {
 }
 
 export class KeyRepairs implements Mover<DueKey> {
+  /** The number of records that this node's transfers have fetched, and when it was first seen. */
+  private progress: { readonly keysTaken: number; readonly seenAt: Micros } | null = null;
+
   constructor(private readonly node: NodeContext, private readonly exchanges: Exchanges) {}
 
   /**
-   * True if a periodic exchange should skip a large record, because other work brings it. Otherwise
-   * several nodes would send the same record over the same link at the same time.
+   * True if a periodic exchange should skip a record, because other work brings it to the node that
+   * is behind. Otherwise several nodes would send it over the same link at the same time.
    *
-   * - A peer that is behind fetches the record in its own exchanges, which it runs one at a time.
-   *   If wrong clocks make the wrong node seem behind, that node still repairs both copies.
    * - A node that is copying the record's range from its owners gets the record with that copy.
+   * - A peer fetches a large record in its own exchanges, which it runs one at a time. If wrong
+   *   clocks make the wrong node seem behind, that node still repairs both copies.
    */
-  isLeftToOthers(exchange: Exchange, { bytes, isLargeAndAhead }: DifferingKey): boolean {
-    if (bytes === 0 || this.exchanges.orders.has(exchange.id)) return false;
-    const { liveness, recovery, ring } = this.node;
-    const copy = recovery.holdings.copies.get(ring.range(exchange.currentRange).start);
-    return isLargeAndAhead || (copy?.sources.some((id) => liveness.isUp(id)) ?? false);
+  isLeftToOthers(exchange: Exchange, { bytes, behind }: DifferingKey): boolean {
+    if (behind === null || this.exchanges.orders.has(exchange.id)) return false;
+    if (behind === "own") return this.isCopying(exchange.currentRange);
+    return exchange.isPeerCopying || bytes !== 0;
+  }
+
+  /**
+   * True if this node has yet to copy the range from an owner that is up, and its copies are not
+   * stalled. The range may still wait for its turn, so a record of any range counts as progress.
+   */
+  isCopying(range: number): boolean {
+    const { config, counters: { keysTaken }, liveness, out: { now }, recovery, ring } = this.node;
+    const copy = recovery.holdings.copies.get(ring.range(range).start);
+    if (!copy?.sources.some((id) => liveness.isUp(id))) return false;
+    if (this.progress?.keysTaken !== keysTaken) this.progress = { keysTaken, seenAt: now };
+    const stalledUs = TIMEOUTS_STALLED * config.timeoutMs * MICROS_PER_MS;
+    return Math.abs(now - this.progress.seenAt) < stalledUs;
   }
 
   begin(exchange: Exchange, differing: DifferingKey): void {

@@ -416,10 +416,9 @@ export type PeerReply =
      * (`context/record_window.ts`). Absent only if the callee runs an earlier release.
      */
     readonly large?: readonly LargeRecord[];
-    /**
-     * For `range.keys`: true if the range was never complete on the callee's disk. A copy from such
-     * a disk does not make the range complete on the caller's disk.
-     */
+    /** For `tree.keys`: true if the callee is copying the range, and so fetches what it lacks. */
+    readonly copying?: true;
+    /** For `range.keys`: true if the range was never complete at the callee (`holdings.ts`). */
     readonly incomplete?: true;
     /** For `range.keys`: changes when the callee restarts. The caller returns it as `listedBy`. */
     readonly bootNumber?: number;
