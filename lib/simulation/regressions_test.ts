@@ -166,6 +166,7 @@ const REGRESSIONS = {
   short_context_of_an_abandoned_run:
     "a shortened context from before a restore may bring a replaced value back",
   restore_without_a_member: "an operator cancels a restore for which no member has a snapshot",
+  era_lost_with_all_disks: "members that have all lost the era may keep asking each other for it",
   successor_damaged: "no doubt is due for a disk whose successor had the write",
   rewrite_fails: "a tree gets a cached record back although its first rewrite has failed",
   mark_left_behind: "a former owner drops the mark of a lost record after a slow read",
@@ -207,6 +208,7 @@ const REGRESSIONS = {
  */
 const UNPROVEN = [
   "restore_without_a_member",
+  "era_lost_with_all_disks",
   "mark_left_behind",
   "full_sole_survivor",
   "leave_heard_late_beside_a_refill",

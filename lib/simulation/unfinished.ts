@@ -25,6 +25,11 @@ const ROUND_TIMEOUTS = 12;
 export function unsettled(world: World): string[] {
   const replicas = activeReplicasOf(world.machines);
   const version = replicas[0]?.membership.version;
+  // If every disk that knew the era is lost, the members rightly keep asking each other for it.
+  const isEraLost = replicas.every(({ self }) => {
+    const { disk, boot } = world.machine(world.indexOf(self));
+    return boot > 1 && disk.document?.blank === true;
+  });
   const unfinished = replicas.flatMap(({ self: id, membership, ring, isAtRest, recovery }) => {
     if (recovery.status !== "settled") {
       return [`${id} is ${recovery.status} and waits for ${recovery.waitingFor.join(", ")}`];
@@ -35,7 +40,7 @@ export function unsettled(world: World): string[] {
     if (membership.version !== version) {
       return [`${id} has another membership than ${replicas[0]?.self}`];
     }
-    return isAtRest ? [] : [`${id} has unfinished transfers or orphaned copies`];
+    return isAtRest || isEraLost ? [] : [`${id} has unfinished transfers or orphaned copies`];
   });
   const all = [...unfinished, ...unknownLives(replicas)];
   return world.orders.isIdle ? all : ["a membership change is not committed or refused", ...all];
