@@ -66,6 +66,16 @@ Deno.test("calm suspicions: nodes that gossip ten times as often as the others s
   assert.equal(suspicions, 0);
 });
 
+Deno.test("calm suspicions: a revert brings back the silence of a clock that was set back", () => {
+  const faults = [
+    { kind: "clock-jump", atMs: 1_000, node: "n2", byMs: -8_000 },
+    { kind: "revert", atMs: 8_500, node: "n2", agoMs: 7_400 },
+  ] as const;
+  const { found, examined, suspicions } = judged({ faults, durationMs: 30_000 });
+  assert.ok(suspicions > 0 && examined > 0);
+  assert.equal(found, 0);
+});
+
 Deno.test("calm suspicions: a clock that is set back twice silences its node for both times", () => {
   const back = { kind: "clock-jump", atMs: 1_000, node: "n2", byMs: -5_000 } as const;
   const skew = { kind: "clock-skew", atMs: 1_000, forMs: 500, node: "n2", byMs: 5_000 } as const;

@@ -15,7 +15,14 @@ import { type Backup, putBack, restartAround } from "./machine_changes.ts";
 
 /** A copy of a whole machine. It has no `memory` if the process was not running. */
 export interface MachineSnapshot extends Backup {
-  readonly memory?: { readonly machine: Machine; readonly tasks: readonly LocalTask[] };
+  readonly memory?: Memory;
+}
+
+interface Memory {
+  readonly machine: Machine;
+  readonly tasks: readonly LocalTask[];
+  /** What was left of a disturbance, such as the late deadlines of a clock that was set back. */
+  readonly disturbedUs: number;
 }
 
 /** A task of one process that involves no other machine. */
@@ -42,7 +49,8 @@ export function takeSnapshot(world: World, original: Machine): MachineSnapshot {
     .filter(isLocal)
     .filter((task) => task.node === node && task.boot === boot);
   const isStarting = tasks.some((task) => task.kind === "arrival" && task.event.kind === "start");
-  return { disk, at: world.now, ...machine.isUp && !isStarting && { memory: { machine, tasks } } };
+  const memory = { machine, tasks, disturbedUs: Math.max(0, world.disturbedUntil - world.now) };
+  return { disk, at: world.now, ...machine.isUp && !isStarting && { memory } };
 }
 
 function isLocal(task: Task): task is LocalTask {
@@ -68,6 +76,7 @@ export function revert(
   world.processes.stop(machine, 0);
   putBack(world, machine, snapshot);
   machine.resumeFrom(memory.machine);
+  world.disturb(now + memory.disturbedUs);
   machine.clockOffsetUs = memory.machine.clockOffsetUs - (now - at) + 1 +
     below(random, RESUME_US_MAX);
   world.driver.witness?.faults?.onReverted(machine.id, now);
