@@ -208,7 +208,6 @@ const REGRESSIONS = {
  */
 const UNPROVEN = [
   "restore_without_a_member",
-  "era_lost_with_all_disks",
   "mark_left_behind",
   "full_sole_survivor",
   "leave_heard_late_beside_a_refill",

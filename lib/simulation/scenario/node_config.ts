@@ -45,7 +45,8 @@ export function readNodeConfig(
 function readOwnConfig(fields: Fields, config: ClusterConfig): OwnConfig {
   const timers = OWN_TIMERS.filter((name) => fields.has(name)).map((name) => {
     if (config[name] === 0) fields.fail(name, `left out, as config.${name} turns that work off`);
-    if (fields.number(name, 0, Infinity) > config[name]) {
+    const given = fields.raw(name);
+    if (typeof given === "number" && given > config[name]) {
       fields.fail(name, `at most config.${name}, which is ${config[name]}`);
     }
     const shortest = name === "tombstoneGraceMs" ? config.timeoutMs : 1;

@@ -31,6 +31,7 @@ Deno.test("node config: what the checkers could not judge is refused, with what 
       { n1: { gossipIntervalMs: 2_000 } },
       /gossipIntervalMs must be at most config.gossipIntervalMs/,
     ],
+    [{ n1: { gossipIntervalMs: "100" } }, /gossipIntervalMs must be a whole number from 1 to 1000/],
     [{ n1: { reapIntervalMs: 0 } }, /reapIntervalMs must be a whole number from 1 to 5000/],
     [{ n1: { scrubIntervalMs: 5 } }, /scrubIntervalMs must be left out, as .* turns that work off/],
     [{ n1: { tombstoneGraceMs: 100 } }, /tombstoneGraceMs must be a whole number from 2000 to/],
