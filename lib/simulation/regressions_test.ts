@@ -167,6 +167,7 @@ const REGRESSIONS = {
     "a shortened context from before a restore may bring a replaced value back",
   restore_without_a_member: "an operator cancels a restore for which no member has a snapshot",
   era_lost_with_all_disks: "members that have all lost the era may keep asking each other for it",
+  read_outlasts_a_reaping: "a read that is open during a reaping returns no replaced value",
   successor_damaged: "no doubt is due for a disk whose successor had the write",
   rewrite_fails: "a tree gets a cached record back although its first rewrite has failed",
   mark_left_behind: "a former owner drops the mark of a lost record after a slow read",

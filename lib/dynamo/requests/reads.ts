@@ -8,7 +8,7 @@ import type { NodeContext } from "../node_context.ts";
 import type { Health, Place } from "../ring/placement.ts";
 import type { ClientRequest, DeleteRequest } from "../types/client_messages.ts";
 import type { DynamoError } from "../types/errors.ts";
-import type { NodeId } from "../types/ids.ts";
+import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { Caveat, StoredRecord } from "../types/records.ts";
 import { contextOf, type Siblings, valuesOf } from "../versions/versions.ts";
@@ -204,10 +204,27 @@ export class Reads {
 
   protected onProgress(conversation: Conversation, get: GetCoordinator): void {
     if (get.repliedAt === null) {
+      const isOutdated = get.enough && this.node.conversations.hasOutdated(get.id);
+      if (this.node.out.guard("answer-outdated", isOutdated)) return this.repeat(conversation, get);
       if (get.enough) this.onEnough(conversation, get);
       else if (get.hopeless) this.fail(conversation, get);
     }
     if (get.settled) this.conclude(get);
+  }
+
+  /**
+   * Begins a read anew in the time that is left, because it has been open for two eras. A long
+   * timeout or a clock that was set back can make it last so long. An early reply may then hold a
+   * replaced value, while the later replies have lost the tombstone that would cover it.
+   */
+  private repeat({ origin }: Conversation, get: GetCoordinator): void {
+    const { conversations, out: { now } } = this.node;
+    const { request, purpose, options, startedAt } = get;
+    const spentMs = Math.floor(Math.max(0, now - startedAt) / MICROS_PER_MS);
+    get.repliedAt = now;
+    conversations.end(get.id);
+    const timeoutMs = Math.max(1, options.timeoutMs - spentMs);
+    this.coordinate(request, purpose, { ...options, timeoutMs }, origin);
   }
 
   private onEnough(conversation: Conversation, get: GetCoordinator): void {
