@@ -104,16 +104,16 @@ Deno.test("read repair: what was read too long ago is not written, as its key ma
   const quiet = { gossipIntervalMs: 0, antiEntropyIntervalMs: 0 };
   const written = (era: number, isDamaged: boolean) => {
     const bench = new ReplicaHarness(FIRST, quiet);
-    bench.step({ kind: "client", id: 1, request: { method: "get", key: KEY } });
+    bench.step({ kind: "client", id: 1, request: { method: "get", key: KEY, r: 1 } });
     const { id } = bench.one("load");
     const damage = { kind: "storage-failed", reason: "checksum", unreadable: true } as const;
     if (isDamaged) bench.step({ ...damage, id });
     else bench.step({ kind: "loaded", id, record: null });
-    const calls = bench.calls("replica.get");
     const state = { members: [], tokens: [], registers: [], era };
-    bench.asked(SECOND, { method: "membership", state });
-    for (const { id } of calls) {
+    for (const [i, { id }] of bench.calls("replica.get").entries()) {
       bench.step({ kind: "reply", id, reply: { status: "record", siblings: SIBLINGS } });
+      // The era rises once the client has its answer. An unanswered read would begin anew.
+      if (i === 0) bench.asked(SECOND, { method: "membership", state });
     }
     return bench.take("load").length;
   };
