@@ -182,9 +182,20 @@ const vectorClock: Versioning = {
     const added = b.filter((version) => !a.some((other) => sameVersion(other, version)));
     if (added.length === 0) return a;
     // Siblings of one record do not supersede each other, so only compare `a` against `b`.
-    return sorted([...withoutEarlier(a, added), ...withoutEarlier(added, a)], compareWithClocks);
+    const kept = withoutEarlier(a, added).map((version) => withLaterStamps(version, b));
+    return sorted([...kept, ...withoutEarlier(added, a)], compareWithClocks);
   },
 };
+
+/**
+ * Returns the version with the later timestamps of its own clock and of its copy's in `others`.
+ * They differ if each of two twins (`twins.ts`) has given its clock to one of the copies.
+ */
+function withLaterStamps(version: Version, others: Siblings): Version {
+  const copy = others.find((other) => sameVersion(other, version));
+  const isLater = copy?.clock.some((entry, i) => (entry[2] ?? 0) > (version.clock[i]?.[2] ?? 0));
+  return copy && isLater ? { ...version, clock: mergeClocks(version.clock, copy.clock) } : version;
+}
 
 /** Returns the siblings whose clock is not before the clock of any version in `others`. */
 function withoutEarlier(siblings: Siblings, others: Siblings): Siblings {
