@@ -59,6 +59,9 @@ const MET = {
   backup_remembers_a_disk_that_has_left: ["backup-unnoticed in honest-health"],
   fence_lost_after_all_have_answered: ["fence-lost in fences-hold", "fence-lost in kept-copies"],
   backup_after_an_unconfirmed_start: ["backup-unnoticed in honest-absence"],
+  backup_confirmed_by_an_older_disk: ["backup-unnoticed in honest-absence"],
+  backup_heard_only_while_unconfirmed: ["backup-unnoticed in honest-absence"],
+  backup_after_the_last_gossip_tick: ["backup-unnoticed in honest-absence"],
   backup_catches_up_by_a_restart: ["backup-unnoticed in honest-absence"],
   backup_of_a_node_that_nobody_remembers: UNNOTICED,
   outdated_backups_mounted_again: [

@@ -313,13 +313,21 @@ export class News {
 
   /**
    * Returns the periods in which a life of the node is not yet confirmed. Each lasts from a start
-   * until a peer that knows the node has answered its boot check, or until all peers have. Peers
-   * remember nothing of an unconfirmed life.
+   * until a peer that knows the node has answered its boot check, or until all peers have. After
+   * the first life on a new disk, that peer must know a life on this very disk. Peers remember
+   * nothing of an unconfirmed life.
    */
   private unconfirmedPeriods(node: NodeId): NodePeriod[] {
     const starts = this.entriesOf("start", node);
-    const nodeExists = this.spread(starts, ({ kind }) => kind === "answer" || kind === "notice");
-    return this.livesOf(node).map(({ from, to }) => {
+    const wipes = this.entriesOf("swap", node).filter(({ diskAt }) => diskAt === undefined);
+    const periods: NodePeriod[] = [];
+    for (const { from, to } of this.livesOf(node)) {
+      const wipedAt = wipes.findLast(({ at }) => at <= from)?.at ?? 0;
+      const onThisDisk = starts.filter(({ at }) => at >= wipedAt && at < from);
+      const nodeExists = this.spread(
+        onThisDisk.length > 0 ? onThisDisk : starts,
+        (entry) => ["answer", "notice"].includes(entry.kind) || isSentDuring(periods, entry),
+      );
       const answers = this.entriesOf("answer", node, from);
       const confirmation = answers.find(({ peer = node }) => nodeExists.isKnownTo(peer, from));
       const checks = this.entriesOf("ask", node, from).filter(({ at }) => at < to);
@@ -327,8 +335,9 @@ export class News {
         answers.find((each) => each.peer === peer)?.at ?? to
       );
       const allAnsweredAt = Math.max(from, ...answerTimes);
-      return { node, from, to: Math.min(to, confirmation?.at ?? to, allAnsweredAt) };
-    });
+      periods.push({ node, from, to: Math.min(to, confirmation?.at ?? to, allAnsweredAt) });
+    }
+    return periods;
   }
 
   /**

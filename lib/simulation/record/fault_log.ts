@@ -56,6 +56,11 @@ export class FaultLog {
    */
   private readonly changedAt = new Map<NodeId, number>();
   /**
+   * For each node, what `changedAt` was at its start or when it last began a round of gossip.
+   * Further calls of that round, however late, tell the count of writes of that moment.
+   */
+  private readonly gossipedAt = new Map<NodeId, number | undefined>();
+  /**
    * Each node's unanswered boot checks, gossip calls and membership notices. In these entries, `at`
    * is the time at which the call times out.
    */
@@ -75,7 +80,8 @@ export class FaultLog {
     if (kind === undefined) return;
     const open = this.calls.get(node)?.filter(({ at }) => at >= now) ?? [];
     if (kind === "answer") this.entries.push({ kind: "ask", node, peer, at: now });
-    const diskAt = this.changedAt.get(node);
+    if (request.method === "gossip.counts") this.gossipedAt.set(node, this.changedAt.get(node));
+    const diskAt = (kind === "round" ? this.gossipedAt : this.changedAt).get(node);
     this.calls.set(node, [...open, { kind, id, node, peer, diskAt, at: now + usOf(timeoutMs) }]);
   }
 
@@ -88,6 +94,7 @@ export class FaultLog {
     if (event.kind === "start") {
       this.calls.delete(node);
       this.changedAt.set(node, at);
+      this.gossipedAt.set(node, at);
       this.entries.push({ kind: "start", node, at });
     } else if (event.kind === "stored" && this.committedAt.get(node) === at) {
       this.changedAt.set(node, at);
