@@ -204,7 +204,8 @@ export class Reads {
 
   protected onProgress(conversation: Conversation, get: GetCoordinator): void {
     if (get.repliedAt === null) {
-      const isOutdated = get.enough && this.node.conversations.hasOutdated(get.id);
+      const isOutdated = get.enough && this.node.conversations.hasOutdated(get.id) &&
+        get.stale().length > 0;
       if (this.node.out.guard("answer-outdated", isOutdated)) return this.repeat(conversation, get);
       if (get.enough) this.onEnough(conversation, get);
       else if (get.hopeless) this.fail(conversation, get);
@@ -213,9 +214,10 @@ export class Reads {
   }
 
   /**
-   * Begins a read anew in the time that is left, because it has been open for two eras. A long
-   * timeout or a clock that was set back can make it last so long. An early reply may then hold a
-   * replaced value, while the later replies have lost the tombstone that would cover it.
+   * Begins a read anew in the time that is left, because it has been open for two eras, and the
+   * owners' replies differ. A long timeout or a clock that was set back can make it last so long.
+   * An early reply may then hold a replaced value, while the later replies have lost the tombstone
+   * that would cover it.
    */
   private repeat({ origin }: Conversation, get: GetCoordinator): void {
     const { conversations, out: { now } } = this.node;

@@ -84,6 +84,22 @@ Deno.test("reads: a full owner's word does not let stand-ins call a key absent",
   assert.match(reply.error.message, /only a primary can say that it is absent/);
 });
 
+Deno.test("reads: a read that has been open for two eras begins anew only if the replies differ", () => {
+  const outcomeOf = (theirs: Siblings) => {
+    const bench = new ReplicaHarness(FIRST, QUIET);
+    bench.step({ kind: "client", id: 1, request: GET });
+    bench.loaded({ key: KEY, siblings: HELD });
+    const [call] = bench.calls("replica.get");
+    const state = { members: [], tokens: [], registers: [], era: 2 };
+    bench.asked(SECOND, { method: "membership", state });
+    bench.take("respond");
+    bench.step({ kind: "reply", id: call?.id ?? 0, reply: record(theirs) });
+    return { answers: bench.take("respond").length, calls: bench.calls("replica.get").length };
+  };
+  assert.deepEqual(outcomeOf(HELD), { answers: 1, calls: 0 });
+  assert.deepEqual(outcomeOf([]), { answers: 0, calls: 2 });
+});
+
 Deno.test("reads: where a node that lacks data was needed, the error says what it waits for", () => {
   const messageAfter = (answerOf: (node: string) => PeerReply) => {
     const bench = new ReplicaHarness(FIRST, QUIET);
