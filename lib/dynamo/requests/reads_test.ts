@@ -88,7 +88,7 @@ Deno.test("reads: a read that has been open for two eras begins anew only if the
   const outcomeOf = (theirs: Siblings) => {
     const bench = new ReplicaHarness(FIRST, QUIET);
     bench.step({ kind: "client", id: 1, request: GET });
-    bench.loaded({ key: KEY, siblings: HELD });
+    bench.loaded(HELD);
     const [call] = bench.calls("replica.get");
     const state = { members: [], tokens: [], registers: [], era: 2 };
     bench.asked(SECOND, { method: "membership", state });

@@ -105,6 +105,11 @@ function leftBehind(put: Operation, evidence: Evidence): Finding[] {
   return changes.flatMap(({ senders, receiver: successor, before, owners, at }) => {
     const former = senders.find((id) => acks.includes(id));
     if (former === undefined || successor === undefined) return [];
+    // A slow put may reach the former owner only after the range has come back to it.
+    const isBack = changes.some((each) =>
+      each.receiver === former && each.at > at && each.at < endedAt
+    );
+    if (isBack && !hasCommitted(put, former, at, evidence)) return [];
     // One saved register may hold both a move and the departure of another owner without a
     // successor. If only one of the two former owners had the put, `honest-health` demands that the
     // others copy it, so nothing is demanded here.
