@@ -169,6 +169,8 @@ const REGRESSIONS = {
   era_lost_with_all_disks: "members that have all lost the era may keep asking each other for it",
   read_outlasts_a_reaping: "a read that is open during a reaping returns no replaced value",
   put_outlasts_a_move_and_its_return: "an owner may acknowledge a slow put once its range is back",
+  key_lost_during_its_put:
+    "a record that loses its key before any peer has it is still handed over",
   successor_damaged: "no doubt is due for a disk whose successor had the write",
   rewrite_fails: "a tree gets a cached record back although its first rewrite has failed",
   mark_left_behind: "a former owner drops the mark of a lost record after a slow read",

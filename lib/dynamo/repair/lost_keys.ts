@@ -10,6 +10,7 @@
  */
 import type { NodeContext } from "../node_context.ts";
 import type { DamagedRecords } from "../requests/damaged_records.ts";
+import { PutCoordinator } from "../requests/put_coordinator.ts";
 import { type Position, positionAfter, positionOf } from "../ring/position.ts";
 import { refusal } from "../types/errors.ts";
 import type { Event } from "../types/events.ts";
@@ -69,8 +70,24 @@ export class LostKeys {
     this.isAsking = true;
     const lookup = new KeyLookup(node.out.nextId(), position, node.peers.length);
     const conversation = node.conversations.add(lookup, { kind: "self" });
+    const written = this.keysWrittenAt(position);
+    if (written.length > 0) {
+      this.end(lookup, written);
+      return;
+    }
     const request = { method: "key.lookup", position, ringVersion: node.ring.version } as const;
     for (const peer of node.peers) node.calls.ask(conversation, peer, request);
+  }
+
+  /**
+   * Returns the keys at a position for which this node coordinates a write. Such a write may count
+   * the damaged copy towards W, and reach the other disks only after they have been searched.
+   */
+  private keysWrittenAt(position: Position): string[] {
+    const keys = this.node.conversations.all.flatMap(({ coordinator }) =>
+      coordinator instanceof PutCoordinator ? [coordinator.key] : []
+    );
+    return [...new Set(keys)].filter((key) => positionOf(key) === position);
   }
 
   /** Handles one peer's reply to a lookup. `reply` is null if the call has failed. */
@@ -96,6 +113,11 @@ export class LostKeys {
   }
 
   onAsked(request: number, { position, ringVersion }: RequestOf<"key.lookup">): void {
+    const written = this.keysWrittenAt(position);
+    if (written.length > 0) {
+      this.node.out.respond(request, { status: "found", keys: written });
+      return;
+    }
     const scan = this.node.out.scan(
       "lost-keys",
       { from: position, to: positionAfter(position) },

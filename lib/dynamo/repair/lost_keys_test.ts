@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { KEY, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
+import { KEY, PUT, ReplicaHarness } from "../../../tests/core/replica_harness.ts";
 import { positionAfter, positionOf } from "../ring/position.ts";
 import { refusal } from "../types/errors.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
@@ -88,6 +88,15 @@ Deno.test("lost keys: a member names what it has, and says 'nothing' only under 
     [],
     "two damaged nodes must not ask each other for ever",
   );
+});
+
+Deno.test("lost keys: a coordinator names the key of its write, though no disk shows it", () => {
+  const node = new ReplicaHarness(SELF);
+  node.step({ kind: "client", id: 1, request: PUT });
+  node.loaded(null);
+  const lookup = { method: "key.lookup", position: POSITION, ringVersion: ring.version } as const;
+  assert.deepEqual(node.asked(OWNER, lookup), { status: "found", keys: [KEY] });
+  assert.equal(node.asked(OWNER, { ...lookup, position: positionAfter(POSITION) }), undefined);
 });
 
 Deno.test("lost keys: a leaf that lacks such a record is dirty after its next change", () => {
