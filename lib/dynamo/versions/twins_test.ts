@@ -42,7 +42,7 @@ for (const [name, twin] of Object.entries(TWINS)) {
 Deno.test("twins: a sibling that has got the clock of each twin merges alike in both orders", () => {
   const rules = versioning("vector-clock");
   const context = { clock: [], stampUs: 0 };
-  const put = (siblings, value, nowUs) =>
+  const put = (siblings: readonly Version[], value: string, nowUs: number) =>
     rules.write(siblings, { actor: "a", context, value, contentType: "", nowUs }).siblings;
   const snapshot = put([], "one", 1);
   const [lost, again] = [put(snapshot, "two", 2), put(snapshot, "three", 3)];
