@@ -16,12 +16,13 @@ export const MOVE_RACES = {
     config: { partitions: 12, tokensPerNode: 3, transfersMax: 12 },
     play(stage) {
       stage.putWithout(100, "n3");
-      stage.damage(200, "n1");
-      stage.hold(200, 1_500, { node: "n1", what: "key.lookup", peer: "n2" }, 1);
-      stage.order(200, "join", "s1");
-      stage.order(200, "leave", "n1");
-      stage.crash(1_200, 1_400, "n2");
-      stage.ask(1_250, "get", "n3");
+      // n1 needs no lookup for the keys of its open puts, which wait for n3 until their timeout.
+      stage.damage(2_200, "n1");
+      stage.hold(2_200, 3_500, { node: "n1", what: "key.lookup", peer: "n2" }, 1);
+      stage.order(2_200, "join", "s1");
+      stage.order(2_200, "leave", "n1");
+      stage.crash(3_200, 3_400, "n2");
+      stage.ask(3_250, "get", "n3");
     },
   },
 
