@@ -204,8 +204,7 @@ export class Reads {
 
   protected onProgress(conversation: Conversation, get: GetCoordinator): void {
     if (get.repliedAt === null) {
-      const isOutdated = get.enough && this.node.conversations.hasOutdated(get.id) &&
-        get.stale().length > 0;
+      const isOutdated = get.enough && this.mayBeOld(get) && get.stale().length > 0;
       if (this.node.out.guard("answer-outdated", isOutdated)) return this.repeat(conversation, get);
       if (get.enough) this.onEnough(conversation, get);
       else if (get.hopeless) this.fail(conversation, get);
@@ -214,19 +213,27 @@ export class Reads {
   }
 
   /**
-   * Begins a read anew in the time that is left, because it has been open for two eras, and the
-   * owners' replies differ. A long timeout or a clock that was set back can make it last so long.
-   * An early reply may then hold a replaced value, while the later replies have lost the tombstone
-   * that would cover it.
+   * True if the read may have been open for two eras, as it can be with a long timeout or a clock
+   * that was set back. A node that has left the cluster cannot tell: it hears of no further era.
+   */
+  private mayBeOld({ id }: GetCoordinator): boolean {
+    return this.node.conversations.hasOutdated(id) || !this.node.isMember;
+  }
+
+  /**
+   * Begins an old read anew in the time that is left, because the owners' replies differ. An early
+   * reply may hold a replaced value, while the later replies have lost the tombstone that would
+   * cover it. A node that has left passes the request on to an owner.
    */
   private repeat({ origin }: Conversation, get: GetCoordinator): void {
-    const { conversations, out: { now } } = this.node;
+    const { conversations, isMember, ownership, out: { now } } = this.node;
     const { request, purpose, options, startedAt } = get;
     const spentMs = Math.floor(Math.max(0, now - startedAt) / MICROS_PER_MS);
     get.repliedAt = now;
     conversations.end(get.id);
     const timeoutMs = Math.max(1, options.timeoutMs - spentMs);
-    this.coordinate(request, purpose, { ...options, timeoutMs }, origin);
+    if (isMember) return this.coordinate(request, purpose, { ...options, timeoutMs }, origin);
+    this.writes.passOn({ ...request, timeoutMs }, now, origin, ownership.noOwnerError(request.key));
   }
 
   private onEnough(conversation: Conversation, get: GetCoordinator): void {

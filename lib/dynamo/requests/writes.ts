@@ -8,7 +8,7 @@ import type { Conversation, Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { StorageCompletion } from "../records/record_changes.ts";
 import type { Health, Place } from "../ring/placement.ts";
-import type { DeleteRequest, PutRequest } from "../types/client_messages.ts";
+import type { ClientRequest, DeleteRequest, PutRequest } from "../types/client_messages.ts";
 import { type DynamoError, refusal } from "../types/errors.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
@@ -21,9 +21,9 @@ import type { ResolvedOptions } from "./request_options.ts";
 /** A tombstone has no value, but the wire format requires a content type for every version. */
 const TOMBSTONE_CONTENT_TYPE = "application/octet-stream";
 
-/** The methods of `ForwardDriver` that hand on a write which this node cannot coordinate. */
+/** The methods of `ForwardDriver` that hand on a request which this node cannot coordinate. */
 interface WriteForwarder {
-  start(request: PutRequest | DeleteRequest, origin: Origin, startedAt: Micros): void;
+  start(request: ClientRequest, origin: Origin, startedAt: Micros): void;
   refuseForGood(requestId: string, error: DynamoError): void;
 }
 
@@ -98,16 +98,12 @@ export class Writes {
   }
 
   /**
-   * Hands a write to another coordinator. If a peer forwarded the write, refuses it with `why`, so
-   * that the peer tries the next owner. Otherwise forwards the write.
+   * Hands a request to another coordinator. If a peer forwarded the request, refuses it with `why`,
+   * so that the peer tries the next owner. Otherwise forwards the request.
    */
-  passOn(
-    request: PutRequest | DeleteRequest,
-    startedAt: Micros,
-    origin: Origin,
-    why: DynamoError,
-  ): void {
+  passOn(request: ClientRequest, startedAt: Micros, origin: Origin, why: DynamoError): void {
     if (origin.kind === "forward") this.forwardDriver?.refuseForGood(origin.requestId, why);
+    else if (origin.kind === "peer") this.node.out.refuse(origin.request, why);
     else this.forwardDriver?.start(request, origin, startedAt);
   }
 
