@@ -89,12 +89,12 @@ export class Writes {
   }
 
   /**
-   * True if this node may commit the write: under a strict quorum, only an owner may. The check is
-   * repeated here because this node may have stopped serving the range, as for a transfer, while a
-   * delete without a context was reading.
+   * True if this node may commit the write: an owner may, and under a sloppy quorum any member. The
+   * check is repeated here because this node may have stopped serving the range, or have left the
+   * cluster, while a delete without a context was reading.
    */
   private mayCommit(isPrimary: boolean, { sloppy }: ResolvedOptions): boolean {
-    return isPrimary || sloppy;
+    return isPrimary || (sloppy && this.node.isMember);
   }
 
   /**
