@@ -170,6 +170,7 @@ const REGRESSIONS = {
   read_outlasts_a_reaping: "a read that is open during a reaping returns no replaced value",
   read_on_a_node_that_left: "a node that leaves during a read, and misses a reaping, passes it on",
   delete_on_a_node_that_left: "a node that leaves while a sloppy delete reads does not store it",
+  removal_never_confirmed: "no successor is due a write that only a removed node has",
   put_outlasts_a_move_and_its_return: "an owner may acknowledge a slow put once its range is back",
   key_lost_during_its_put:
     "a record that loses its key before any peer has it is still handed over",

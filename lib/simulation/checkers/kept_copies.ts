@@ -105,6 +105,9 @@ function leftBehind(put: Operation, evidence: Evidence): Finding[] {
   return changes.flatMap(({ senders, receiver: successor, before, owners, at }) => {
     const former = senders.find((id) => acks.includes(id));
     if (former === undefined || successor === undefined) return [];
+    // Nothing is copied from a removed node. The log of copies does not tell that in time: it waits
+    // until the administrator hears that the removal is committed.
+    if (acks.every((id) => evidence.news.nextTimeOf("removal", id, startedAt) <= at)) return [];
     // A slow put may reach the former owner only after the range has come back to it.
     const isBack = changes.some((each) =>
       each.receiver === former && each.at > at && each.at < endedAt
