@@ -63,7 +63,7 @@ function readFlags(): Flags {
       "--churn",
       "members come and go (if --faults allows it), and other faults begin while they do",
     )
-    .option("--steady", "only long runs of ordinary life, each about 2 s of CPU time")
+    .option("--steady", "only long runs of ordinary life, each 2 to 3 s of CPU time")
     .addOption(
       new Option(
         "--read-fanout <name>",

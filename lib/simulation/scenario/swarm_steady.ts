@@ -22,7 +22,7 @@ interface SteadyLimits {
   readonly config: Pick<ClusterConfig, "mode" | "readFanout">;
 }
 
-/** The number of events that a run should have. They take about 2 s of CPU time. */
+/** The number of events that a run should have. They take 2 to 3 s of CPU time. */
 const EVENTS = 400_000;
 /** Estimates of the events of one operation, and of an idle node in one second. */
 const EVENTS_PER_OPERATION = 15;
