@@ -16,6 +16,7 @@
  * the hint has expired. And a node sets its disk aside only if that disk is outdated.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
+import type { NodeId } from "../../dynamo/types/ids.ts";
 import { clocksMs } from "../../faults/fault_traits.ts";
 import { usOf } from "../../faults/link_rules.ts";
 import { plural } from "../../text/format.ts";
@@ -107,7 +108,10 @@ function leftBehind(put: Operation, evidence: Evidence): Finding[] {
     if (former === undefined || successor === undefined) return [];
     // Nothing is copied from a removed node. The log of copies does not tell that in time: it waits
     // until the administrator hears that the removal is committed.
-    if (acks.every((id) => evidence.news.nextTimeOf("removal", id, startedAt) <= at)) return [];
+    const isRemoved = (id: NodeId): boolean =>
+      evidence.news.nextTimeOf("removal", id, startedAt) <= at;
+    const hasSource = before.some((id) => !isRemoved(id) && hasCommitted(put, id, at, evidence));
+    if (acks.every(isRemoved) && !hasSource) return [];
     // A slow put may reach the former owner only after the range has come back to it.
     const isBack = changes.some((each) =>
       each.receiver === former && each.at > at && each.at < endedAt
