@@ -78,6 +78,7 @@ export async function start(
     if (done) {
       clearTimeout(timer);
       await child.stdin.close().catch(() => {});
+      await child.status;
       throw new Error(`the node ended before it was ready: ${await stderr}`);
     }
     output += value;

@@ -99,8 +99,11 @@ export class AdvisedCluster {
     return log;
   }
 
+  /** Starts the nodes. Waits for all of them even if one fails, so that no process is left over. */
   async startAll(changes: (id: string) => Flags = () => ({}), ids = ALL): Promise<void> {
-    await Promise.all(ids.map((id) => this.start(id, changes(id))));
+    const starts = ids.map((id) => this.start(id, changes(id)));
+    await Promise.allSettled(starts);
+    await Promise.all(starts);
   }
 
   async stop(...ids: string[]): Promise<void> {
