@@ -22,13 +22,13 @@ import type { ResolvedOptions } from "./request_options.ts";
 const TOMBSTONE_CONTENT_TYPE = "application/octet-stream";
 
 /** The methods of `ForwardDriver` that hand on a request which this node cannot coordinate. */
-interface WriteForwarder {
+interface Forwarder {
   start(request: ClientRequest, origin: Origin, startedAt: Micros): void;
   refuseForGood(requestId: string, error: DynamoError): void;
 }
 
 export class Writes {
-  forwardDriver: WriteForwarder | null = null;
+  forwardDriver: Forwarder | null = null;
 
   constructor(private readonly node: NodeContext) {}
 

@@ -106,8 +106,9 @@ function leftBehind(put: Operation, evidence: Evidence): Finding[] {
   return changes.flatMap(({ senders, receiver: successor, before, owners, at }) => {
     const former = senders.find((id) => acks.includes(id));
     if (former === undefined || successor === undefined) return [];
-    // Nothing is copied from a removed node. The log of copies does not tell that in time: it waits
-    // until the administrator hears that the removal is committed.
+    // A successor copies nothing from a removed node, so it cannot get a put that only such nodes
+    // have. The budget may not excuse that: it counts a running node's copies as destroyed only
+    // once the administrator has heard that the removal is committed, which may never happen.
     const isRemoved = (id: NodeId): boolean =>
       evidence.news.nextTimeOf("removal", id, startedAt) <= at;
     const hasSource = before.some((id) => !isRemoved(id) && hasCommitted(put, id, at, evidence));
