@@ -82,6 +82,29 @@ Deno.test("a node that owns nothing and keeps nothing has left", () => {
   assert.equal(bench.replica.membership.memberStatus(LEAVING), "left");
 });
 
+Deno.test("a node that leaves during a forwarded read refuses it if the replies differ", () => {
+  const outcomeOf = (theirs: Siblings) => {
+    const bench = new ReplicaHarness(FIRST);
+    bench.step({ kind: "start" });
+    settle(bench);
+    const request = { method: "get", key: KEY, timeoutMs: 60_000 } as const;
+    const requestId = `${SECOND}.d1/1/1`;
+    bench.asked(SECOND, { method: "forward", requestId, request, ringVersion: "" });
+    const forwarded = bench.lastRequest;
+    bench.loaded(SIBLINGS);
+    const [call] = bench.calls("replica.get");
+    tell(bench, afterLeave(bench.replica, FIRST, FIRST, true).state());
+    pass(bench);
+    assert.equal(bench.replica.membership.memberStatus(FIRST), "left");
+    bench.step({ kind: "reply", id: call?.id ?? 0, reply: { status: "record", siblings: theirs } });
+    const reply = bench.answerTo(forwarded);
+    if (reply?.status === "forwarded") return reply.reply.status;
+    return reply?.status === "error" ? reply.error.code : reply?.status;
+  };
+  assert.equal(outcomeOf(SIBLINGS), "read");
+  assert.equal(outcomeOf([]), "wrong-owner");
+});
+
 Deno.test("who hears that a node has left hears at once who owns its ranges now", () => {
   const bench = new ReplicaHarness(LEAVING, { gossipIntervalMs: 600_000 });
   bench.step({ kind: "start" });
