@@ -30,7 +30,7 @@ export async function readPage(
   const contents = since === undefined
     ? { records: [], damaged: [], end: to === ZERO ? null : to }
     : await scan(store, from, to);
-  const withheld = service.whyNoExport() ?? replica.whyDiskWithheld;
+  const withheld = service.readiness.whyRefused("exports") ?? replica.whyDiskWithheld;
   if (withheld !== null) throw new ProblemError("not-ready", withheld, { definite: true });
   const end = contents.end ?? ZERO;
   const { era } = replica.membership;

@@ -272,23 +272,6 @@ export class NodeService {
   /** Returns the URL of a current or former member; null if no such node was ever a member. */
   readonly urlOf = (id: NodeId): string | null => this.memberOf(id)?.url ?? null;
 
-  /** Returns the reason why the node refuses the calls of peers; null if it serves them. */
-  whyNotServing(): string | null {
-    return this.state === "stopping" ? "the node is stopping" : null;
-  }
-
-  /** Returns the reason why the node refuses clients; null if it serves them. */
-  whyNotReady(): string | null {
-    return this.whyNoExport() ?? this.contacts.claim;
-  }
-
-  /** Returns the reason why the node refuses to export its data; null if it can export. */
-  whyNoExport(): string | null {
-    const reason = this.whyNotServing();
-    if (reason !== null || this.replica.isReady) return reason;
-    return "the node is asking its peers what they remember of it";
-  }
-
   /**
    * The reason why the disk fails, including a fault injected through `/faults`; null if the disk
    * works.

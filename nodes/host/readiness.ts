@@ -1,7 +1,9 @@
 /**
- * Computes the answers of `/ready`, `/ready?quorum` and `/ready?started`. Plain `/ready` fails only
- * on evidence of the node's own fault, so an outage of its peers takes no node out of a load
- * balancer. The other two gate a rolling update.
+ * Judges whether a node is ready, from one table of reasons. Each reason says which form of
+ * `/ready` it fails, and which requests the node refuses meanwhile.
+ *
+ * Plain `/ready` fails only on evidence of the node's own fault, so an outage of its peers takes no
+ * node out of a load balancer. `/ready?quorum` and `/ready?started` gate a rolling update.
  */
 import type { Membership } from "../../lib/dynamo/membership/membership.ts";
 import type { Replica } from "../../lib/dynamo/replica.ts";
@@ -28,8 +30,6 @@ interface OwnNode {
   readonly contacts: PeerContacts;
   readonly gate: { readonly whyClosed: string | null };
   readonly reachability: Reachability;
-  whyNotServing(): string | null;
-  whyNoExport(): string | null;
 }
 
 /** The reason why a node is not ready, as the title and detail of the HTTP problem. */
@@ -38,11 +38,139 @@ interface Unready {
   readonly detail: string;
 }
 
-const REFUSALS: Readonly<Record<Refusal["kind"], string>> = {
-  secret: "The node and its peers have different secrets",
-  certificate: "A certificate is refused between the node and its peers",
-  identity: "The node's peers take it for a node of another cluster",
-};
+/**
+ * The kinds of requests that a node can refuse, from the first that it gives up to the last. A node
+ * that refuses one kind also refuses the kinds before it.
+ *
+ * - `keys`: clients' requests to `/kv`.
+ * - `operations`: an operator's changes, repairs, imports and listings.
+ * - `exports`: pages of the node's records.
+ * - `peers`: the calls of other nodes.
+ */
+const REQUEST_KINDS = ["keys", "operations", "exports", "peers"] as const;
+type RequestKind = typeof REQUEST_KINDS[number];
+
+interface Reason {
+  readonly title: string;
+  /** The mildest form of `/ready` that fails. If `plain` fails, so does `quorum`. */
+  readonly fails: "plain" | "quorum";
+  /** The last of {@link REQUEST_KINDS} that the node refuses; null if it serves every request. */
+  readonly refuses: RequestKind | null;
+  /** Returns the detail while the reason holds, and otherwise null. */
+  readonly why: (node: OwnNode) => string | null;
+}
+
+/** If several reasons hold, the first is reported. */
+const REASONS: readonly Reason[] = [
+  {
+    title: "The node is stopping",
+    fails: "plain",
+    refuses: null,
+    why: ({ state }) => state === "draining" ? "the node is about to stop" : null,
+  },
+  {
+    title: "The node has left the cluster",
+    fails: "plain",
+    refuses: null,
+    why: ({ memberStatus }) => memberStatus === "left" ? "the node has left the cluster" : null,
+  },
+  {
+    title: "The node was removed from the cluster",
+    fails: "plain",
+    refuses: null,
+    why: ({ memberStatus }) =>
+      memberStatus === "removed" ? "the node was removed from the cluster" : null,
+  },
+  {
+    title: "The node is stopping",
+    fails: "plain",
+    refuses: "peers",
+    why: ({ state }) => state === "stopping" ? "the node is stopping" : null,
+  },
+  {
+    title: "The node is starting",
+    fails: "plain",
+    refuses: "exports",
+    why: ({ replica }) =>
+      replica.isReady ? null : "the node is asking its peers what they remember of it",
+  },
+  {
+    title: "Another cluster claims the node",
+    fails: "plain",
+    refuses: "operations",
+    why: ({ contacts }) => contacts.claim,
+  },
+  {
+    title: "The node waits for a restore",
+    fails: "plain",
+    refuses: null,
+    why: ({ replica }) => replica.restoring && replica.diskSuspicion,
+  },
+  {
+    title: "The node's disk may be outdated",
+    fails: "plain",
+    refuses: null,
+    why: ({ replica }) => replica.diskSuspicion,
+  },
+  {
+    title: "The node and its peers have different secrets",
+    fails: "plain",
+    refuses: null,
+    why: (node) => whyAtFault(node, "secret"),
+  },
+  {
+    title: "A certificate is refused between the node and its peers",
+    fails: "plain",
+    refuses: null,
+    why: (node) => whyAtFault(node, "certificate"),
+  },
+  {
+    title: "The node's peers take it for a node of another cluster",
+    fails: "plain",
+    refuses: null,
+    why: (node) => whyAtFault(node, "identity"),
+  },
+  {
+    title: "The node may not serve keys without a token",
+    fails: "plain",
+    refuses: "keys",
+    why: ({ gate }) => gate.whyClosed,
+  },
+  {
+    title: "The node's storage fails",
+    fails: "plain",
+    refuses: null,
+    why: ({ store: { failure } }) => failure && `the storage fails: ${failure}`,
+  },
+  {
+    title: "The node's disk is not confirmed or complete",
+    fails: "quorum",
+    refuses: null,
+    why: ({ replica: { recovery: { status, waitingFor } } }) =>
+      status === "settled"
+        ? null
+        : `reads do not use the node's disk yet: it waits for ${waitingFor.join(", ")}`,
+  },
+  {
+    title: "Too few members are within reach",
+    fails: "quorum",
+    refuses: null,
+    why: whyTooFewInReach,
+  },
+  {
+    title: "No peer reaches the node",
+    fails: "quorum",
+    refuses: null,
+    why: (node) => peersToCall(node).length === 0 ? null : node.reachability.whyUnreached,
+  },
+];
+
+const OWN_FAULTS = REASONS.filter(({ fails }) => fails === "plain");
+/** The reasons that refuse each kind of request. Every request checks them, so they are listed. */
+const REFUSING = new Map(REQUEST_KINDS.map((kind, rank) => [
+  kind,
+  REASONS.filter(({ refuses }) => refuses !== null && REQUEST_KINDS.indexOf(refuses) >= rank),
+]));
 
 export class Readiness {
   /** True if the check of `/ready?quorum` has passed at least once since the start. */
@@ -50,20 +178,14 @@ export class Readiness {
 
   constructor(private readonly node: OwnNode) {}
 
+  /** Returns the reason why the node refuses requests of this kind; null if it serves them. */
+  whyRefused(kind: RequestKind): string | null {
+    return this.firstOf(REFUSING.get(kind) ?? [])?.detail ?? null;
+  }
+
   /** `/ready`: the fault for which clients should prefer other nodes; null if the node has none. */
   get plain(): Unready | null {
-    const { node } = this;
-    const { state, memberStatus, store: { failure }, replica, contacts } = node;
-    if (state === "draining") return unready("The node is stopping", "the node is about to stop");
-    if (memberStatus === "left") return unready("The node has left the cluster");
-    if (memberStatus === "removed") return unready("The node was removed from the cluster");
-    return because("The node is stopping", node.whyNotServing()) ??
-      because("The node is starting", node.whyNoExport()) ??
-      because("Another cluster claims the node", contacts.claim) ??
-      because("The node waits for a restore", replica.restoring && replica.diskSuspicion) ??
-      because("The node's disk may be outdated", replica.diskSuspicion) ?? this.refusal ??
-      because("The node may not serve keys without a token", node.gate.whyClosed) ??
-      because("The node's storage fails", failure && `the storage fails: ${failure}`);
+    return this.firstOf(OWN_FAULTS);
   }
 
   /**
@@ -71,30 +193,9 @@ export class Readiness {
    * node's help.
    */
   get quorum(): Unready | null {
-    const { replica, reachability } = this.node;
-    const { status, waitingFor } = replica.recovery;
-    const waits = `reads do not use the node's disk yet: it waits for ${waitingFor.join(", ")}`;
-    const peers = this.peersToCall;
-    const why = this.plain ??
-      because(
-        "The node's disk is not confirmed or complete",
-        status === "settled" ? null : waits,
-      ) ??
-      because("Too few members are within reach", this.whyTooFewInReach) ??
-      because("No peer reaches the node", peers.length === 0 ? null : reachability.whyUnreached);
+    const why = this.firstOf(REASONS);
     if (why === null) this.hasHadQuorum = true;
     return why;
-  }
-
-  /**
-   * The reason why the members that this node reaches cannot meet the default quorums; null if they
-   * can.
-   */
-  get whyTooFewInReach(): string | null {
-    const { config, membership, replica, boot: { self } } = this.node;
-    const up = new Set([...this.peersUp, ...membership.isActive(self) ? [self] : []]);
-    const refilling = this.peersUp.filter((id) => replica.isRefilling(id));
-    return whyNoQuorum(config, membership.ring, up, refilling);
   }
 
   /**
@@ -106,44 +207,60 @@ export class Readiness {
   }
 
   /**
+   * The reason why the members that this node reaches cannot meet the default quorums; null if they
+   * can.
+   */
+  get whyTooFewInReach(): string | null {
+    return whyTooFewInReach(this.node);
+  }
+
+  /**
    * Must be called often. Records a passing quorum check even if nobody requests `/ready`, and
    * checks whether peers can reach the node.
    */
   poll(): Promise<void> {
     this.hasHadQuorum ||= this.quorum === null;
-    return this.node.reachability.poll(() => this.peersToCall);
+    return this.node.reachability.poll(() => peersToCall(this.node));
   }
 
-  private get peersUp(): NodeId[] {
-    const { peers } = this.node.replica.stats();
-    return this.node.members.map(({ id }) => id).filter((id) => peers[id]?.up);
-  }
-
-  /**
-   * The peers that should be calling this node: none if it is not a member, because nobody calls a
-   * non-member.
-   */
-  private get peersToCall(): NodeId[] {
-    return this.node.membership.isActive(this.node.boot.self) ? this.peersUp : [];
-  }
-
-  /**
-   * The problem to report if this node's calls are refused, or if no peer has reached it since its
-   * start and a peer's call back to it was refused; null otherwise.
-   */
-  private get refusal(): Unready | null {
-    const { contacts: { refusal }, reachability: { wasReached, failures, whyUnreached } } =
-      this.node;
-    if (refusal !== null) return unready(REFUSALS[refusal.kind], refusal.reason);
-    const [kind] = wasReached ? [] : failures.flatMap(({ reason }) => refusalIn(reason) ?? []);
-    return kind === undefined ? null : because(REFUSALS[kind], whyUnreached);
+  private firstOf(reasons: readonly Reason[]): Unready | null {
+    for (const { title, why } of reasons) {
+      const detail = why(this.node);
+      if (detail !== null) return { title, detail };
+    }
+    return null;
   }
 }
 
-function unready(title: string, detail: string = title.toLowerCase()): Unready {
-  return { title, detail };
+function whyTooFewInReach(node: OwnNode): string | null {
+  const { config, membership, replica, boot: { self } } = node;
+  const peers = peersUp(node);
+  const up = new Set([...peers, ...membership.isActive(self) ? [self] : []]);
+  return whyNoQuorum(config, membership.ring, up, peers.filter((id) => replica.isRefilling(id)));
 }
 
-function because(title: string, detail: string | null): Unready | null {
-  return detail === null ? null : { title, detail };
+function peersUp({ replica, members }: OwnNode): NodeId[] {
+  const { peers } = replica.stats();
+  return members.map(({ id }) => id).filter((id) => peers[id]?.up);
+}
+
+/**
+ * Returns the peers that should be calling this node: none if it is not a member, because nobody
+ * calls a non-member.
+ */
+function peersToCall(node: OwnNode): NodeId[] {
+  return node.membership.isActive(node.boot.self) ? peersUp(node) : [];
+}
+
+/**
+ * Returns the detail of a refusal of this kind that seems to be this node's own fault, or null.
+ * Either this node's calls are refused, or no peer has reached the node since its start and a
+ * peer's call back to it was refused.
+ */
+function whyAtFault({ contacts, reachability }: OwnNode, kind: Refusal["kind"]): string | null {
+  const { refusal } = contacts;
+  if (refusal !== null) return refusal.kind === kind ? refusal.reason : null;
+  const { wasReached, failures, whyUnreached } = reachability;
+  const [first] = wasReached ? [] : failures.flatMap(({ reason }) => refusalIn(reason) ?? []);
+  return first === kind ? whyUnreached : null;
 }

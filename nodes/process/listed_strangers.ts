@@ -26,7 +26,7 @@ export class ListedStrangers {
     disk: DiskMemory,
     log: NodeLog,
   ): Promise<void> {
-    while (service.whyNotServing() === null) {
+    while (service.readiness.whyRefused("peers") === null) {
       const unknown = listed.filter(({ id }) =>
         id !== service.self.id && service.memberOf(id) === null
       );

@@ -176,7 +176,7 @@ function rpcRoutes(service: NodeService): RouteTable {
       handle: (request) => {
         // Peers are served before the node is ready, because nodes that start together must be able
         // to check their disks with each other.
-        const notServing = service.whyNotServing();
+        const notServing = service.readiness.whyRefused("peers");
         return notServing === null ? service.rpc.handle(request) : problem("not-ready", notServing);
       },
     },

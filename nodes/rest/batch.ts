@@ -99,7 +99,7 @@ function lineServer(service: NodeService, kv: KvHandlers, { failureOf }: BatchOp
   const { config, gate, meter, store } = service;
   const answerTo = async ({ method, call }: Line): Promise<HttpAnswer> => {
     if ("status" in call) return call;
-    const notReady = service.whyNotReady() ?? gate.whyClosed;
+    const notReady = service.readiness.whyRefused("keys");
     if (notReady !== null) return problemAnswer("not-ready", notReady);
     try {
       const answer = await kv.line(call);
@@ -110,7 +110,7 @@ function lineServer(service: NodeService, kv: KvHandlers, { failureOf }: BatchOp
     }
   };
   const serve: LineServer["serve"] = (line, end) => {
-    const isCounted = service.whyNoExport() === null;
+    const isCounted = service.readiness.whyRefused("exports") === null;
     answerTo(line).then((answer) => {
       if (isCounted) meter.responded(line.method.toUpperCase(), answer.status);
       end(answer);

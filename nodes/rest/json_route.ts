@@ -89,7 +89,7 @@ export function jsonServer(service: NodeService, host: string): (table: JsonRout
         const json = schema && await jsonOf(request, options);
         const parser = schema && (preloaded ?? await loadParser());
         // Check readiness after the last `await`: the node may begin to stop while a body arrives.
-        const notReady = needsReady ? service.whyNotReady() : null;
+        const notReady = needsReady ? service.readiness.whyRefused("operations") : null;
         if (notReady !== null) return problem("not-ready", notReady);
         const body = schema && parser?.parseBody(schema, json);
         const outcome = await route.handle({ ...target, request, body: body as never });

@@ -23,7 +23,7 @@ export function listingRoutes(service: NodeService): RouteTable {
       },
       handle: (_request, { query }) => {
         const asked = readListRequest(query, service.config);
-        const notReady = service.whyNotReady();
+        const notReady = service.readiness.whyRefused("operations");
         if (notReady !== null) return problem("not-ready", notReady);
         return new Promise((resolve) =>
           service.host.list(asked, (reply) => resolve(responseOf(listAnswer(asked.prefix, reply))))

@@ -97,7 +97,7 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
         const isForKeys = hasLines || target.path.startsWith(KV_PREFIX);
         if (isForKeys) lastClientMs = performance.now();
         // Metrics skip refusals during a start or stop. Clients fail over, so they are no outage.
-        isCounted = isForKeys && service.whyNoExport() === null;
+        isCounted = isForKeys && service.readiness.whyRefused("exports") === null;
         response = hosts.refuse(target.authority) ?? refuseIfClosed(service) ??
           await handle(request, target);
       } catch (error) {
@@ -233,7 +233,7 @@ function forClients(inner: Handler, service: NodeService, clients: BearerCheck |
       return unauthorized("/kv needs 'Authorization: Bearer' with the clients' token");
     }
     const { gate } = service;
-    const notReady = service.whyNotReady() ?? gate.whyClosed;
+    const notReady = service.readiness.whyRefused("keys");
     if (notReady !== null) return problem("not-ready", notReady);
     const answer = inner(request, target);
     if (!gate.isProvisional || request.method !== "GET") return answer;
