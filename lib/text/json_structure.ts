@@ -5,8 +5,10 @@
  * `JSON.parse` takes memory for each value, however short its text: nested lists take 80 times
  * their size. So one pass over the text adds up what the parser would take, and the text is refused
  * if that is more than any valid one needs. The pass does not check the syntax. The parser stops at
- * the first syntax error, and up to there both read the text alike.
+ * the first syntax error, and up to there both read the text alike. Only what the parser will not
+ * see, the emptied content of a flat form, has its syntax checked here.
  */
+import { ContainerSkipper } from "./json_container.ts";
 
 /**
  * Describes the JSON texts that are valid for one use, such as one route's body, so that denser
@@ -96,6 +98,7 @@ export function screenedJson(text: string, form: JsonForm): string {
   let stringEnd = 0;
   let emptied = "";
   let copiedUpTo = 0;
+  let skipper: ContainerSkipper | undefined;
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
     if (code === QUOTE) {
@@ -117,12 +120,12 @@ export function screenedJson(text: string, form: JsonForm): string {
     } else if (code === OPEN_LIST || code === OPEN_OBJECT) {
       bytes += BYTES.container + BYTES.value;
       if (form.isFlat === true && unfinishedAtOpening.length === 1) {
-        // The content is replaced with spaces, so that the positions in the parser's errors stay
-        // right.
-        const end = endOfContainer(text, at);
-        emptied += text.slice(copiedUpTo, at + 1) + " ".repeat(end - at - 1);
+        const { end, substitute, isBroken } = (skipper ??= new ContainerSkipper(text)).skip(at);
+        // The padding keeps the positions in the parser's errors right.
+        emptied += text.slice(copiedUpTo, at) + substitute.padEnd(end - at);
         copiedUpTo = end;
-        at = end;
+        if (isBroken) break;
+        at = end - 1;
       } else if (unfinishedAtOpening.push(unfinished) > DEPTH_MAX) {
         throw new JsonStructureError(`must be nested at most ${DEPTH_MAX} deep: it is deeper`);
       }
@@ -149,20 +152,6 @@ function endOfString(text: string, start: number): number {
     let backslashes = 0;
     while (text.charCodeAt(at - backslashes - 1) === BACKSLASH) backslashes++;
     if (backslashes % 2 === 0) return at;
-  }
-  return text.length;
-}
-
-/**
- * Returns the index of the bracket that closes the list or object at `start`, or the text's length
- * if there is none.
- */
-function endOfContainer(text: string, start: number): number {
-  for (let at = start, depth = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at);
-    if (code === QUOTE) at = endOfString(text, at);
-    else if (code === OPEN_LIST || code === OPEN_OBJECT) depth++;
-    else if ((code === CLOSE_LIST || code === CLOSE_OBJECT) && --depth === 0) return at;
   }
   return text.length;
 }

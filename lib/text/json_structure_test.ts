@@ -1,4 +1,5 @@
-import { deepEqual, equal, throws } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, ok, throws } from "node:assert/strict";
+import fc from "fast-check";
 import { DENSE_JSON, screenedJson, SPARSE_JSON } from "./json_structure.ts";
 
 const FLAT = { ...SPARSE_JSON, smallCharactersMax: 0, isFlat: true };
@@ -52,5 +53,58 @@ Deno.test("JSON structure: a flat text loses only what is nested, and keeps its 
   throws(() => JSON.parse(screenedJson('{"a":[[1]],x}', FLAT)), /position 11/);
   for (const broken of ['{"a":[[1]', '{"a":["]}', '{"a":[1}}', '{"a":1}{"a":[1]}']) {
     throws(() => JSON.parse(screenedJson(broken, FLAT)), SyntaxError, broken);
+  }
+});
+
+Deno.test("JSON structure: a flat text is refused if and only if the parser refuses it", () => {
+  const pieces = [
+    ..."[]{},:\"\\ \t\r\n\0\x1f\x7f\u00a0\u2028-+.019eEux/'",
+    ...["", "[]", "{}", '"a"', '"a":', "\\u00e9", "\\u00g9", "\\n", "true", "nul", "1e+5", "-0.5"],
+  ];
+  const edit = fc.tuple(fc.nat(), fc.nat(2), fc.constantFrom(...pieces));
+  const inner = fc.jsonValue({ maxDepth: 3, stringUnit: "binary-ascii" });
+  const texts = fc.tuple(inner, inner, fc.nat(1), fc.array(edit, { maxLength: 2 }))
+    .map(([a, b, indent, edits]) =>
+      edits.reduce((text, [place, length, piece]) => {
+        const at = place % text.length;
+        return text.slice(0, at) + piece + text.slice(at + length);
+      }, `{"v":${JSON.stringify([a, { b }], null, indent)},"v":1}`)
+    );
+  const parsed = (text) => {
+    try {
+      const emptied = (each) => Array.isArray(each) ? [] : typeof each === "object" ? {} : each;
+      return Object.entries(JSON.parse(text)).map(([name, each]) => [name, emptied(each)]);
+    } catch (error) {
+      return error.name;
+    }
+  };
+  const seen = { valid: 0, broken: 0 };
+  const agrees = (text) => {
+    const [expected, screened] = [parsed(text), screenedJson(text, FLAT)];
+    deepEqual(parsed(screened), expected);
+    equal(screened.length, text.length);
+    // If a valid field stayed unemptied, the parser would take memory for all that follows.
+    if (expected !== "SyntaxError") doesNotMatch(screened, /^\{"v":\[\s*[^\s\]]/);
+    seen[expected === "SyntaxError" ? "broken" : "valid"]++;
+  };
+  fc.assert(fc.property(texts, agrees), { numRuns: 5_000 });
+  ok(seen.valid > 1_000 && seen.broken > 1_000, JSON.stringify(seen));
+});
+
+Deno.test("JSON structure: the parser names an inner error, without reading what precedes it", () => {
+  const errorOf = (text) => {
+    try {
+      JSON.parse(text);
+    } catch ({ message }) {
+      // The parser quotes the text around some errors.
+      return message.replace(/, (\.\.\.)?".*/s, "");
+    }
+  };
+  const deep = "[".repeat(100_000);
+  for (const wrong of ["not json", "1,,", "1 2", "1}", '{"a" 1}', '{"a":1,}', '"\\x"', '"\t"']) {
+    const text = `{"a":${deep}${wrong}],"a":1}`;
+    const screened = screenedJson(text, FLAT);
+    ok(screened.replaceAll(" ", "").length < 30, wrong);
+    equal(errorOf(screened), errorOf(text));
   }
 });

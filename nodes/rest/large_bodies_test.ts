@@ -17,16 +17,19 @@ onNode.test("a large line is not parsed below its fields, and keeps its id", asy
   const put = '"method":"put","key":"k"';
   const nulls = (length) => Array.from({ length }, (_, i) => `"x${i}":null`);
   const body = [
-    // This value is invalid JSON, so a syntax error would show that the parser has seen it.
-    `{${put},"value":[[?${" ".repeat(2_000)}]],"id":1}`,
+    // This value is too dense to be parsed.
+    `{${put},"value":${OBJECTS},"id":1}`,
     `{"id":2,${put},"value":"v",${nulls(100_000)}}`,
     `{"id":3,${put},"value":${JSON.stringify(OBJECTS)},${nulls(5_000)}}`,
+    `{"id":4,${put},"value":[not json,,],"value":"${"v".repeat(2_000)}"}`,
   ].join("\n");
   const text = await (await post(node, "/kv", body, BATCH_TYPE)).text();
   const lines = text.trim().split("\n").map((line) => JSON.parse(line));
-  deepEqual(lines.map(({ id, status }) => [id, status]), [[1, 400], [null, 400], [3, 200]]);
+  const outcomes = lines.map(({ id, line, status }) => `${id ?? line}: ${status}`);
+  deepEqual(outcomes.sort(), ["1: 400", "2: 400", "3: 200", "4: 400"]);
   equal(lines[0].detail, "value must be a string: it is an array");
   match(lines[1].detail, TOO_DENSE);
+  match(lines.find(({ line }) => line === 4).detail, /must be one JSON object.*Unexpected token/);
 });
 
 onNode.test("a large body that cannot be valid is refused with the cause", async (node) => {
