@@ -5,6 +5,7 @@
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import { launchCluster } from "../../cluster/launcher/launcher.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
+import { scratchDirectory } from "../../nodes/system/scratch.ts";
 import type { Dialect } from "./load.ts";
 
 /**
@@ -97,7 +98,7 @@ export async function etcdVersion(): Promise<string | null> {
  * disks. That is comparable to R=W=2.
  */
 export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
-  const directory = await Deno.makeTempDir({ prefix: "dynamo-bench-etcd-" });
+  const directory = scratchDirectory("bench-etcd");
   const ports = freePorts(HOST, 2 * NODES);
   const urls = ports.map((port) => `http://${HOST}:${port}`);
   const members = Array.from({ length: NODES }, (_, i) => ({
@@ -113,7 +114,7 @@ export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
         "--name",
         name,
         "--data-dir",
-        `${directory}/${name}`,
+        `${directory.path}/${name}`,
         "--log-level",
         "error",
         "--listen-client-urls",
@@ -143,7 +144,7 @@ export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
       }
     }
     await Promise.all(children.map((child) => child.status));
-    await Deno.remove(directory, { recursive: true });
+    directory[Symbol.dispose]();
   };
   try {
     await Promise.all(hosts.map((host) => firstWith([host], "/health", `"true"`)));

@@ -5,6 +5,7 @@
 import { join, sep } from "node:path";
 import { plural, shorten } from "../../lib/text/format.ts";
 import { CACHED_ONLY, programPath } from "../../nodes/system/installation.ts";
+import { scratchDirectory } from "../../nodes/system/scratch.ts";
 import { failed, type Grade } from "./lessons.ts";
 
 export interface CheckFlags {
@@ -37,11 +38,12 @@ const DETAIL_MAX = 400;
 const HEAP_MAX = "--v8-flags=--max-old-space-size=1024";
 
 export class Checks {
+  private readonly directory = scratchDirectory("grade");
   /**
    * A temporary folder for unpacked files and grades. Apart from the CSV file, `grade` writes
    * nowhere else.
    */
-  readonly scratch: string = Deno.makeTempDirSync({ prefix: "dynamo-grade-" });
+  readonly scratch: string = this.directory.path;
   private readonly closing = new AbortController();
   private started = 0;
 
@@ -85,6 +87,6 @@ export class Checks {
   /** Kills the running checker processes, and removes the temporary folder. */
   close(): void {
     this.closing.abort();
-    Deno.removeSync(this.scratch, { recursive: true });
+    this.directory[Symbol.dispose]();
   }
 }

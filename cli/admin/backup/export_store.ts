@@ -10,11 +10,12 @@ import { type DiskMemory, readMemory, readOrigin } from "../../../nodes/process/
 import { exists } from "../../../nodes/storage/disk/kv_file.ts";
 import { isDatabase, openCopy } from "../../../nodes/storage/store_copy.ts";
 import { type RecordStore, StorageError } from "../../../nodes/storage/storage.ts";
+import { scratchDirectory } from "../../../nodes/system/scratch.ts";
 import { accessFlags, type CommonFlags } from "../access.ts";
 import type { Origin, Reason } from "./earlier_file.ts";
 import { type ExportFlags, writeExport } from "./export.ts";
 import { type Gaps, type Head, headAt, SETTINGS } from "./file_format.ts";
-import { failing, makeTemporary, temporary } from "./files.ts";
+import { failing, inTemporaryPlace, temporary } from "./files.ts";
 import { restoreMark } from "./restores.ts";
 import { PARTIAL_ADVICE } from "./ring_reader.ts";
 
@@ -24,11 +25,12 @@ type StoreFlags = ExportFlags & CommonFlags;
 
 export async function exportStore(path: string, flags: StoreFlags): Promise<number> {
   await refuseStore(flags.out);
-  const directory = await makeTemporary(Deno.makeTempDir)
-    .catch(failing(`cannot make a directory for a copy of ${path} (see TMPDIR)`, "failed"));
-  using _copy = temporary(directory);
+  using directory = temporary(
+    await inTemporaryPlace((parent) => scratchDirectory("export", parent))
+      .catch(failing(`cannot make a directory for a copy of ${path} (see TMPDIR)`, "failed")),
+  );
   try {
-    const { store, lostPages } = await openCopy(path, directory, flags.partial === true);
+    const { store, lostPages } = await openCopy(path, directory.path, flags.partial === true);
     return await exportRecords(path, store, lostPages, flags).finally(() => store.close());
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;

@@ -289,7 +289,9 @@ Deno.test("export: a file is private, and is synced before and after it gets its
       close.call(this);
     });
     await writeOutput(link, (write) => write("later"));
-    deepEqual(steps, ["sync of a file: earlier", "close", "sync of a directory: later", "close"]);
+    const [file, name] = ["sync of a file: earlier", "sync of a directory: later"];
+    // The last file to be closed is the lock.
+    deepEqual(steps, [file, "close", name, "close", "close"]);
     deepEqual([Deno.statSync(out).mode! & 0o777, Deno.lstatSync(link).isSymlink], [0o600, true]);
   }));
 
@@ -303,7 +305,7 @@ Deno.test("export: a failure or Ctrl-C leaves the earlier file, and nothing else
     deepEqual(namesIn(directory), ["file"]);
     const idle = seen.interrupt = () => {};
     const interrupted = writeOutput(out, async () => {
-      match(namesIn(directory).sort().join(), /^file,file\.\w{8}\.partial$/);
+      match(namesIn(directory).sort().join(), /^file,(file\.\w{8}\.partial),\1\.lock$/);
       notEqual(seen.interrupt, idle);
       seen.interrupt();
       equal(await seen.exit.promise, 130);
@@ -314,6 +316,41 @@ Deno.test("export: a failure or Ctrl-C leaves the earlier file, and nothing else
       message: `cannot write ${out}: No such file or directory`,
     });
     equal(await Deno.readTextFile(out), "earlier");
+  }));
+
+Deno.test("export: the next one removes the file of a killed export, and of no other", () =>
+  withDirectory(async (directory) => {
+    using seen = capturing();
+    const program = `import { writeOutput } from "${import.meta.resolve("./files.ts")}";
+      await writeOutput(Deno.args[0], async (write) => {
+        await write("half");
+        console.log("begun");
+        await Deno.stdin.read(new Uint8Array(1));
+      });`;
+    const begin = async (name: string) => {
+      const args = ["eval", "--no-lock", program, `${directory}/${name}`];
+      const child = new Deno.Command(Deno.execPath(), { args, stdin: "piped", stdout: "piped" })
+        .spawn();
+      for await (const _ of child.stdout) break;
+      return child;
+    };
+    await using running = await begin("tuesday");
+    await using killed = await begin("monday");
+    killed.kill("SIGKILL");
+    await Promise.all([killed.status, killed.stdin.close()]);
+    // Exports of 0.6.0 and earlier take no lock, so such a file may still be written.
+    const unlocked = "tuesday.0123abcd.partial";
+    const usersOwn = "rest.20270105.partial";
+    for (const name of [unlocked, usersOwn]) Deno.writeTextFileSync(`${directory}/${name}`, "");
+
+    await writeOutput(`${directory}/tuesday`, (write) => write("whole"));
+    await running.stdin.close();
+    ok((await running.status).success);
+    deepEqual(namesIn(directory).sort(), [usersOwn, "tuesday", unlocked]);
+    const warnings = seen.stderr.trim().split("\n");
+    equal(warnings.length, 2);
+    match(warnings[0], /^warning: removed .*monday\.\w{8}\.partial, which a killed export left/);
+    match(warnings[1], /0123abcd\.partial is an unfinished export\. Delete it/);
   }));
 
 Deno.test("export: it writes into a pipe, and says which output cannot be written", () =>

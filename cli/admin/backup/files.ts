@@ -3,9 +3,12 @@
  * stream.
  */
 import fs from "node:fs";
-import { dirname, join } from "node:path";
+import { tmpdir } from "node:os";
+import { basename, dirname, join } from "node:path";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
+import { reserveScratch, type Scratch, sweepScratch } from "../../../nodes/system/scratch.ts";
 import { EXIT_INTERRUPTED, onInterrupt } from "../../interrupts.ts";
+import { log } from "../output.ts";
 
 const CHUNK_BYTES = 65_536;
 
@@ -67,10 +70,11 @@ export async function writeOutput<T>(
     return await into(pipe);
   }
   const target = await Deno.realPath(path).catch(() => path);
-  const partial = `${target}.${crypto.randomUUID().slice(0, 8)}.partial`;
+  removeUnfinished(target);
+  using draft = temporary(await Promise.try(reserveScratch, target, "partial").catch(cannotOpen));
+  const partial = draft.path;
   const file = await Deno.open(partial, { write: true, createNew: true, mode: 0o600 })
     .catch(cannotOpen);
-  using _draft = temporary(partial);
   let result: T;
   try {
     result = await into(file);
@@ -120,33 +124,44 @@ async function syncName(path: string): Promise<void> {
     .then((directory) => directory.sync().finally(() => directory.close())).catch(() => {});
 }
 
-const temporaries = new Set<string>();
+/**
+ * Removes the unfinished files of killed exports beside `target`, whatever their names, because a
+ * scheduled export may have the date in its name. Warns of each.
+ */
+function removeUnfinished(target: string): void {
+  const { removed, kept } = sweepScratch(dirname(target), "partial");
+  for (const path of removed) log(`warning: removed ${path}, which a killed export left`);
+  for (const path of kept.filter((each) => basename(each).startsWith(`${basename(target)}.`))) {
+    log(`warning: ${path} is an unfinished export. Delete it, unless that export still runs`);
+  }
+}
 
-/** Removes the file or directory at the end of the scope, or at Ctrl-C. */
-export function temporary(path: string): Disposable {
-  const remove = (each: string) => {
+const temporaries = new Set<Scratch>();
+
+/** Removes the scratch path at the end of the scope, or at Ctrl-C. */
+export function temporary(scratch: Scratch): Scratch {
+  const remove = (each: Scratch) => {
     temporaries.delete(each);
-    try {
-      fs.rmSync(each, { recursive: true, force: true, maxRetries: 5 });
-    } catch {
-      // A failed cleanup must not hide the result of the command.
-    }
+    each[Symbol.dispose]();
   };
-  temporaries.add(path);
+  temporaries.add(scratch);
   onInterrupt(() => {
     temporaries.forEach(remove);
     Deno.exit(EXIT_INTERRUPTED);
   });
-  return { [Symbol.dispose]: () => remove(path) };
+  return { path: scratch.path, [Symbol.dispose]: () => remove(scratch) };
 }
 
 /**
- * Creates a temporary file or directory with `make`. Falls back to the working directory, which may
- * be the only writable place in a container with a read-only root.
+ * Lets `make` create something in the system's temporary directory. Falls back to the working
+ * directory, which may be the only writable place in a container with a read-only root.
  */
-export function makeTemporary(make: typeof Deno.makeTempFile): Promise<string> {
-  const prefix = "dynamo-admin-";
-  return make({ prefix }).catch(() => make({ prefix, dir: Deno.cwd() }));
+export async function inTemporaryPlace<T>(make: (directory: string) => T | Promise<T>): Promise<T> {
+  try {
+    return await make(tmpdir());
+  } catch {
+    return await make(Deno.cwd());
+  }
 }
 
 /** An input that can be read several times. */
@@ -188,7 +203,7 @@ export async function openInput(path: string): Promise<Input> {
  * Opens a temporary file and unlinks it at once, so that no copy of the data outlives the process.
  */
 async function namelessFile(): Promise<Deno.FsFile> {
-  const path = await makeTemporary(Deno.makeTempFile);
+  const path = await inTemporaryPlace((dir) => Deno.makeTempFile({ dir, prefix: "dynamo-admin-" }));
   const file = await Deno.open(path, { read: true, write: true });
   await Deno.remove(path);
   return file;
