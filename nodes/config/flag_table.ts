@@ -101,6 +101,12 @@ export const FLAGS = {
     parsePeers,
   ),
   join: flag("--join <url>", "a node of the cluster to join; a new node waits for it", httpUrl),
+  clusterId: flag(
+    "--cluster-id <id>",
+    "run only in the cluster with this id, which `admin status` prints: an empty disk waits for a " +
+      "running member, and a disk of another cluster is refused",
+    name,
+  ),
   noAdmit: flag("--no-admit", "a new node waits until POST /membership/join adds it", isTrue),
   weight: flag(
     "--weight <number>",
@@ -199,6 +205,9 @@ join. A node that has left or was removed does not join again by itself.
 On an empty disk, without --peers, --join and --initial-config, it founds a cluster of one node. \
 That cluster keeps ONE copy of each key for good, unless you give --n 3. With --join and a new id it \
 joins the cluster: ranges of keys move to it while all nodes continue to serve requests.
+
+Once the cluster stands, give every node --cluster-id. Nodes on empty disks, as when their volumes \
+are not mounted, then cannot found a second cluster.
 
 The disk remembers the cluster, the id, the address and the settings, so a restart needs only --kv, \
 and the files of secret, token and certificates. SIGHUP reads those files again. A member that \

@@ -9,6 +9,8 @@
  * | is empty, and its cluster is part of the other | `start-over`: it does so with a new store  |
  * | has no peers, and cannot become that member    | `refuse-clients` while the claim lasts     |
  * | has peers                                      | `report`: it serves, but is not healthy    |
+ *
+ * A node with `--initial-config` or `--cluster-id` never changes its cluster.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import {
@@ -45,7 +47,8 @@ export function reactToClaim(facts: ClaimFacts, id: NodeId): Reaction {
   const own = membershipIn({ initialConfig: disk.initialConfig, ...disk.membership }, id);
   const isAlone = own.peers.length === 0;
   const asNew = { ...facts, disk: withoutCluster(disk), answers: [answer] };
-  if (file === undefined && decideStart(asNew).kind === "start") {
+  const mayChange = file === undefined && flags.clusterId === undefined;
+  if (mayChange && decideStart(asNew).kind === "start") {
     const isUnused = own.entries().length === 1 && !disk.holdsWrites;
     if (isUnused && flags.peers === undefined) return "follow";
     // Starting over needs a new store, because a cluster's id is its first founder's data id. If

@@ -56,7 +56,10 @@ export interface StartFacts {
    * member.
    */
   readonly answer?: PeerAnswer | undefined;
-  /** The answers of the nodes that `--peers` lists. */
+  /**
+   * The answers of the nodes that `--peers` lists. For an empty disk under `--cluster-id`, those of
+   * all nodes that this node knows.
+   */
   readonly answers?: readonly PeerAnswer[];
   /**
    * The answers of members that are not in `--peers`, and that called this node while it had no
@@ -284,7 +287,8 @@ function isUnused({ holdsWrites, initialConfig, membership }: DiskMemory, id: No
   return !holdsWrites && known.every((member) => member.id === id);
 }
 
-function ownCluster({ flags, disk }: StartFacts, id: NodeId): Choice {
+/** Returns the cluster on the disk, or one that the node founds alone. Throws {@link ConfigError}. */
+export function ownCluster({ flags, disk }: StartFacts, id: NodeId): Choice {
   if (disk.initialConfig !== null) return { initialConfig: disk.initialConfig, origin: "disk" };
   const { state, peers = [] } = disk.membership ?? {};
   const joined = state?.members.filter(({ asInitial }) => asInitial !== true) ?? [];

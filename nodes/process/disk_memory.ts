@@ -8,9 +8,10 @@ import { MEMBERSHIP } from "../host/host.ts";
 import { type GateState, KV_GATE } from "../host/kv_gate.ts";
 import { validate } from "../codec/guards.ts";
 import { STORED_MEMBERSHIP } from "../rpc/membership_guards.ts";
-import type { RecordStore } from "../storage/storage.ts";
+import { type RecordStore, StorageError } from "../storage/storage.ts";
+import { previewStore } from "../storage/store_preview.ts";
 import type { Address } from "../config/own_address.ts";
-import { StartError } from "./start_error.ts";
+import { StartError, storeStartError } from "./start_error.ts";
 
 export interface LastStart {
   readonly address: Address;
@@ -21,6 +22,11 @@ export interface LastStart {
   readonly wasMember: boolean;
   /** True if `/kv` required a token at that start. */
   readonly hasKvToken?: true;
+  /**
+   * The `--cluster-id` of that start, if the cluster has several ids and this is not the first. The
+   * membership may forget such an id.
+   */
+  readonly clusterId?: string;
   /**
    * The content of the `--initial-config` file at that start. The next start applies only what has
    * changed in the file since.
@@ -90,8 +96,28 @@ const NAMES = Object.keys(DOCUMENTS) as (keyof Remembered)[];
  * membership is damaged.
  */
 export async function readMemory(store: RecordStore): Promise<DiskMemory> {
+  const remembered = await rememberedIn((name) => store.readMeta(name));
+  const { dataId, condition, opening: { wasWhole } } = store;
+  return { ...remembered, dataId, condition, wasWhole, holdsWrites: store.count() > 0 };
+}
+
+/**
+ * Reads what the store at `location` remembers, without changing it. Returns null unless it is a
+ * store whose documents can be read. Its records and its condition are not read. Throws {@link
+ * StartError}.
+ */
+export async function previewMemory(location: string): Promise<DiskMemory | null> {
+  const preview = await previewStore(location, Object.values(DOCUMENTS)).catch((error) => {
+    throw error instanceof StorageError ? storeStartError(error) : error;
+  });
+  if (preview === null) return null;
+  const remembered = await rememberedIn((name) => preview.documents.get(name));
+  return { ...remembered, dataId: preview.dataId, condition: undefined, holdsWrites: true };
+}
+
+async function rememberedIn(read: (name: string) => unknown): Promise<Remembered> {
   const documents = await Promise.all(
-    NAMES.map(async (name) => [name, await store.readMeta(DOCUMENTS[name]) ?? null]),
+    NAMES.map(async (name) => [name, await read(DOCUMENTS[name]) ?? null]),
   );
   const remembered = Object.fromEntries(documents) as Remembered;
   // Refuse a damaged membership instead of ignoring it: a forgotten fence can cause a lost write.
@@ -104,8 +130,7 @@ export async function readMemory(store: RecordStore): Promise<DiskMemory> {
         "--kv: the node then recovers its data from the other nodes",
     );
   }
-  const { dataId, condition, opening: { wasWhole } } = store;
-  return { ...remembered, dataId, condition, wasWhole, holdsWrites: store.count() > 0 };
+  return remembered;
 }
 
 /**

@@ -30,7 +30,7 @@ import { KnownPeersFile, type NotedClaim } from "./known_peers.ts";
 import { ListedStrangers } from "./listed_strangers.ts";
 import { type NodeLog, type NodeOptions, type RunningNode, startNode } from "./node.ts";
 import { openNodeStore, outdatedError } from "./node_store.ts";
-import { ownAddress } from "../config/own_address.ts";
+import { ownAddress, PORT_DEFAULT, portOf } from "../config/own_address.ts";
 import { untilHostResolves } from "./own_url.ts";
 import type { StopPace } from "./shutdown.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
@@ -99,6 +99,7 @@ export class NodeRunner {
     onSlowConnections((message) => this.log.info(message, { event: "slow-connection" }));
     this.starting = this.credentials.requireHandshake()
       .then(() => untilHostResolves(this.flags, log))
+      .then(() => this.inquiry.requireExpectedDisk())
       .then(() => this.boot({}))
       .catch(onFailed);
   }
@@ -146,6 +147,8 @@ export class NodeRunner {
     const { store } = opened;
     try {
       const stored = await readMemory(store);
+      // Check again, because a volume may have been mounted since the check before the opening.
+      await this.inquiry.requireExpectedDisk(stored);
       const disk = claim === undefined ? stored : { ...stored, holdsWrites: false };
       const waiting = await this.openWhileWaiting(disk);
       this.waiting = waiting;
@@ -193,19 +196,28 @@ export class NodeRunner {
   }
 
   /**
-   * Opens the port of a node that has `--peers` and may have to wait for them. Returns null for any
-   * other node.
+   * Opens the port of a node that may have to wait for its peers, because of `--peers` or
+   * `--cluster-id`. Returns null for any other node, and for one that does not know its port yet.
    */
   private async openWhileWaiting(disk: DiskMemory): Promise<WaitingServer | null> {
     const { flags } = this;
-    if (flags.peers === undefined || hasCluster({ flags, disk }, this.likelyId)) return null;
+    const mayWait = flags.clusterId === undefined
+      ? flags.peers !== undefined && !hasCluster({ flags, disk }, this.likelyId)
+      : disk.fixed === null;
+    if (!mayWait) return null;
     // Do not open the port if the start will be refused whatever the peers say.
     const facts = this.inquiry.factsOf(disk, undefined);
     const decision = decideStart(facts);
     if (decision.kind === "refuse") throw new StartError(decision.reason);
-    if (flags.port === 0) this.flags = { ...flags, port: facts.freePort };
-    const address = ownAddress(this.flags, disk.lastStart?.address ?? {});
     const { likelyId: id, knownPeers, log } = this;
+    const url = facts.file?.members.find((member) => member.id === id)?.url;
+    // A member without a port in its flags takes the one at which its cluster knows it. The default
+    // port may then be that of another node.
+    const hasPort = Boolean(flags.port) || (flags.peers ?? url) !== undefined ||
+      (flags.url !== undefined && portOf(flags.url) === PORT_DEFAULT);
+    if (!hasPort && this.inquiry.knownUrls.length > 0) return null;
+    if (flags.port === 0) this.flags = { ...flags, port: url ? portOf(url) : facts.freePort };
+    const address = ownAddress(this.flags, disk.lastStart?.address ?? { ...url && { url } });
     return await openWaitingServer(this.options, address, { id, flags, knownPeers, log });
   }
 

@@ -10,7 +10,7 @@
  *
  * With `--peers`, a node without a used cluster takes the cluster of a listed node. If none has
  * one, the node waits or founds it (`founding.ts`). A node with a used cluster keeps it, and waits
- * for nobody.
+ * for nobody. `--cluster-id` narrows all these rules (`expected_cluster.ts`).
  *
  * A node whose id is not a member's starts as a *non-member*: it stores nothing and forwards
  * requests until a membership change lets it join.
@@ -27,11 +27,12 @@ import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config
 import { commandLine } from "../../lib/text/command.ts";
 import { copyWarnings } from "../host/fitness.ts";
 import type { GateState } from "../host/kv_gate.ts";
-import { initialConfigDifference, JOIN_FLAGS } from "../host/node_identity.ts";
+import { clusterIdsOf, initialConfigDifference, JOIN_FLAGS } from "../host/node_identity.ts";
 import { isLoopback } from "../http/access.ts";
 import { type Choice, chooseCluster, type ClusterView, type StartFacts } from "./cluster_choice.ts";
 import type { DiskMemory, LastStart, Remembered } from "./disk_memory.ts";
 import { ID_DEFAULT, type NodeFlags } from "../config/flags.ts";
+import { chooseExpected } from "./expected_cluster.ts";
 import type { Wait } from "./founding.ts";
 import {
   type Address,
@@ -73,8 +74,11 @@ export function decideStart(facts: StartFacts): StartDecision {
     // Check for the secret first. Without it, the peers would refuse the node, and that error would
     // hide the cause.
     const others = facts.flags.peers?.filter((peer) => peer.id !== id);
-    if (others !== undefined) requireSecret(facts, facts.flags.host ?? HOST_DEFAULT, others.length);
-    const cluster = chooseCluster(facts, id);
+    const { clusterId, host = HOST_DEFAULT } = facts.flags;
+    if ((others ?? clusterId) !== undefined) requireSecret(facts, host, others?.length ?? 0);
+    const cluster = clusterId === undefined
+      ? chooseCluster(facts, id)
+      : chooseExpected(facts, id, clusterId);
     if ("reason" in cluster) return { kind: "wait", ...cluster };
     if (cluster.origin === "founded" && facts.flags.restored !== undefined) {
       // With peers, wait instead of refusing: members that are not listed may still call.
@@ -133,7 +137,9 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
   // this cluster.
   const wasOther = choice.forgetsDisk === true && isReplaced && member.dataId !== undefined;
   const memberRole = choice.origin === "founded" ? "founder" : "member";
-  const { weight = 1, zone } = flags;
+  const { weight = 1, zone, clusterId } = flags;
+  const isFurtherId = clusterId !== undefined &&
+    clusterId !== clusterIdsOf(choice.initialConfig)[0];
   const lastFile = file === undefined
     ? disk.lastStart?.file
     : { config: file.config, members: file.members };
@@ -152,6 +158,7 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
         wasMember: member !== undefined,
         ...lastFile && { file: lastFile },
         ...facts.hasKvToken && { hasKvToken: true },
+        ...isFurtherId && { clusterId },
       },
       kvGate: gateFor({ ...facts, disk }, membership.peers.length),
     },

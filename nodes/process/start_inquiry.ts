@@ -12,8 +12,9 @@ import {
   OPTIONAL_ANSWER_MS,
   whyNoRefill,
 } from "./ask_peers.ts";
-import type { PeerAnswer, StartFacts } from "./cluster_choice.ts";
-import type { DiskMemory } from "./disk_memory.ts";
+import { membershipIn, type PeerAnswer, type StartFacts } from "./cluster_choice.ts";
+import { type DiskMemory, previewMemory } from "./disk_memory.ts";
+import { answersOf, whyOtherDisk } from "./expected_cluster.ts";
 import { candidateOf } from "./founding.ts";
 import type { KnownPeersFile } from "./known_peers.ts";
 import type { NodeLog, NodeOptions } from "./node.ts";
@@ -55,6 +56,21 @@ interface RunnerState {
 
 export class StartInquiry {
   constructor(private readonly runner: RunnerState) {}
+
+  /**
+   * Throws {@link StartError} if `--cluster-id` rules the store out. Without `opened`, it reads the
+   * store without opening it.
+   */
+  async requireExpectedDisk(opened?: DiskMemory): Promise<void> {
+    const { flags: { clusterId }, options } = this.runner;
+    if (clusterId === undefined) return;
+    const disk = opened ?? await previewMemory(options.kv);
+    if (disk === null) return;
+    const facts = this.factsOf(disk, undefined);
+    if (whyOtherDisk(facts, clusterId) === null) return;
+    const why = whyOtherDisk({ ...facts, answers: await this.askAll() }, clusterId);
+    if (why !== null) throw new StartError(why);
+  }
 
   /** Asks the peers until the node may start, and returns its setup. Throws {@link StartError}. */
   async decide(
@@ -99,7 +115,8 @@ export class StartInquiry {
         waiting.candidate = null;
         continue;
       }
-      if (waiting !== null) {
+      // A node with `--cluster-id` is never a candidate, so no other node can found with it either.
+      if (waiting !== null && this.runner.flags.clusterId === undefined) {
         waiting.candidate = candidateOf(this.runner.flags, likelyId, disk.dataId);
       }
       const { reason, topic = reason } = decision;
@@ -115,6 +132,11 @@ export class StartInquiry {
     { claim, moved }: Findings,
     waiting: WaitingServer | null,
   ): Promise<StartFacts> {
+    if (this.runner.flags.clusterId !== undefined && disk.fixed === null) {
+      const [answers, callers] = await Promise.all([this.askAll(), this.askCallers(waiting)]);
+      const unasked = callers.filter(({ url }) => !answers.some((answer) => answer.url === url));
+      return { ...this.factsOf(disk, undefined), answers, callers: unasked };
+    }
     if (this.runner.flags.peers === undefined) {
       return this.factsOf(disk, claim ?? await this.ask(disk));
     }
@@ -170,17 +192,32 @@ export class StartInquiry {
     return await askClusterOf(likelyId, knownPeers.read().urls, options) ?? joined;
   }
 
-  async whyNoRefill(): Promise<NoRefill | null> {
-    const { likelyId: id, flags: { join }, options } = this.runner;
+  /** The URLs of all other nodes that the flags or the file beside the store name. */
+  get knownUrls(): string[] {
+    const { likelyId: id, flags: { join }, options, knownPeers } = this.runner;
     const listed = options.file?.members.filter((member) => member.id !== id) ?? [];
     const urls = new Set([
       ...join === undefined ? [] : [join],
       ...listed.map(({ url }) => url),
       ...this.listedUrls,
-      ...this.runner.knownPeers.read().urls,
+      ...knownPeers.read().urls,
     ]);
-    if (urls.size === 0) return { reason: "the node knows no peer to refill it", isFinal: true };
-    const cluster = await askClusterOf(id, [...urls], options);
+    return [...urls];
+  }
+
+  private askAll(): Promise<PeerAnswer[]> {
+    return Promise.all(this.knownUrls.map((url) => askCluster(url, this.runner.options)));
+  }
+
+  async whyNoRefill(): Promise<NoRefill | null> {
+    const { likelyId: id, flags: { clusterId }, options } = this.runner;
+    if (this.knownUrls.length === 0) {
+      return { reason: "the node knows no peer to refill it", isFinal: true };
+    }
+    const cluster = clusterId === undefined
+      ? await askClusterOf(id, this.knownUrls, options)
+      : answersOf(clusterId, await this.askAll())
+        .find((answer) => membershipIn(answer, id).isActive(id));
     if (cluster !== undefined) return await whyNoRefill(id, cluster, options);
     return { reason: `no peer answers that knows '${id}'`, isFinal: options.file?.config.n === 1 };
   }

@@ -1,6 +1,6 @@
 /**
- * The server of a node with `--peers` while it has no cluster. It answers that the node is alive,
- * is not ready, and has no cluster.
+ * The server of a node with `--peers` or `--cluster-id` while it has no cluster. It answers that
+ * the node is alive, is not ready, and has no cluster.
  *
  * It also records the members that call the node as one of their own. Their cluster exists, so
  * after the first such call the node is never a candidate for a founding, even after a restart.
@@ -39,7 +39,7 @@ const CALLERS_MAX = 16;
 export interface WaitingServer {
   /**
    * What the node reports about itself to peers that ask; null while it may be about to adopt a
-   * cluster.
+   * cluster, and always under `--cluster-id`.
    */
   candidate: Candidate | null;
   /** The members that have called this node and are not in `--peers`, the latest last. */
@@ -87,6 +87,15 @@ export async function openWaitingServer(
     },
     close: () => listening.close(),
   };
+  const { clusterId } = flags;
+  const detail = clusterId === undefined
+    ? NO_CLUSTER
+    : `the node's store is empty, and it waits for a member of the cluster with the id ${clusterId}`;
+  // Under `--cluster-id` the callers are not why the node waits, so their advice would be wrong.
+  const logCallers = () => {
+    if (server.callers.length === 0 || clusterId !== undefined) return;
+    log.info(waitingForCallers(server.callers, id, knownPeers.path));
+  };
   const noteCall = (envelope: unknown) => {
     const caller = callerIn(envelope, id, flags);
     if (caller === null) return;
@@ -95,7 +104,7 @@ export async function openWaitingServer(
     const callers = [...others, caller].slice(-CALLERS_MAX);
     server.callers = callers;
     knownPeers.write({ ...known, id, callers });
-    log.info(waitingForCallers(callers, id, knownPeers.path));
+    logCallers();
   };
   const answer = ({ url, headers, body }: Request): Response => {
     const path = URL.parse(url)?.pathname;
@@ -106,11 +115,11 @@ export async function openWaitingServer(
     const isAsked = path === RPC_PATH && !headers.has(ENVELOPE_HEADER) &&
       headers.get("content-type")?.startsWith(JSON_LINES) === true;
     if (!isAsked || server.candidate === null) {
-      return problem("not-ready", NO_CLUSTER, { title: "The node waits for its cluster" });
+      return problem("not-ready", detail, { title: "The node waits for its cluster" });
     }
     if (!hasSecret) {
-      const detail = `${RPC_PATH} needs 'Authorization: Bearer' with the cluster's secret`;
-      return problem("unauthorized", detail, {}, { "www-authenticate": 'Bearer realm="dynamo"' });
+      const needs = `${RPC_PATH} needs 'Authorization: Bearer' with the cluster's secret`;
+      return problem("unauthorized", needs, {}, { "www-authenticate": 'Bearer realm="dynamo"' });
     }
     const why = server.whyNoFounding();
     const message = why === null ? NO_CLUSTER : `the node is ${why}`;
@@ -129,7 +138,7 @@ export async function openWaitingServer(
     (request) => Promise.resolve(answer(request)),
     options.onDefect,
   );
-  if (server.callers.length > 0) log.info(waitingForCallers(server.callers, id, knownPeers.path));
+  logCallers();
   return server;
 }
 
