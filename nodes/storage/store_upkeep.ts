@@ -6,6 +6,9 @@
  * A busy store will soon reuse its free space, and its commits compact the log as they go. So a
  * busy store frees little, a quiet store frees more, and a store on a full disk frees all that it
  * can.
+ *
+ * The load is judged by the writes of records that wait for the disk. Commits are no measure of it:
+ * a starved node makes few of them, each with many writes.
  */
 import type { DiskSpace } from "./disk/disk_space.ts";
 import { FileWatch } from "./disk/file_watch.ts";
@@ -16,8 +19,12 @@ import { StorageError } from "./storage.ts";
 const KIB = 1_024;
 const MIB = 1_048_576;
 const ROUND_MS = 1_000;
-/** A store is considered quiet if it made fewer than this many commits since the last round. */
-const QUIET_COMMITS = 10;
+/**
+ * A store is quiet if no write waits, and fewer than this many have waited since the last round
+ * began. A round also stops freeing space once this many writes have waited during it, unless the
+ * disk is full. It does not stop for the first write, so that a trickle leaves it time to work.
+ */
+const BUSY_WRITES = 10;
 /**
  * The bytes of records that one commit of the upkeep compacts. The amount is small, because a full
  * disk must hold both copies until the old pages are removed.
@@ -51,8 +58,8 @@ const FREE_KEPT: Record<Urgency, (bytes: number) => number> = {
 export class StoreUpkeep {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isStopped = false;
-  /** The writer's number of commits at the end of the last round. */
-  #commitsSeen = 0;
+  /** The number of writes of records that had ended when the latest round began. */
+  #writesEnded = 0;
   /** The writer's number of commits when a quiet store last found no space worth freeing. */
   #commitsAtSpaceCheck = -1;
   readonly files: FileWatch | null;
@@ -80,7 +87,9 @@ export class StoreUpkeep {
     this.files?.check();
     if (this.files?.gonePath) return;
     const { writer } = this.documents;
-    const activity = writer.commits - this.#commitsSeen < QUIET_COMMITS ? "quiet" : "busy";
+    const { queued, waiting } = writer.recordWrites;
+    const activity = waiting > 0 || this.#haveManyWaited ? "busy" : "quiet";
+    this.#writesEnded = queued - waiting;
     this.space?.measure();
     const urgency = this.space?.shortage ? "full" : activity;
     try {
@@ -94,7 +103,15 @@ export class StoreUpkeep {
       // The writer has recorded the failure, and the next round tries again.
       if (!(error instanceof StorageError)) throw error;
     }
-    this.#commitsSeen = writer.commits;
+  }
+
+  /** True if `BUSY_WRITES` writes have waited for the disk since the latest round began. */
+  get #haveManyWaited(): boolean {
+    return this.documents.writer.recordWrites.queued - this.#writesEnded >= BUSY_WRITES;
+  }
+
+  #mustGiveWay(urgency: Urgency): boolean {
+    return urgency !== "full" && this.#haveManyWaited;
   }
 
   async #compact(urgency: Urgency): Promise<void> {
@@ -103,7 +120,7 @@ export class StoreUpkeep {
     if (log.deadBytes <= kept) return;
     const { end } = log.pagesInUse;
     // Compact the log at most once through, and stop at a page that cannot be read.
-    for (let last = 0; log.deadBytes > kept / 4;) {
+    for (let last = 0; log.deadBytes > kept / 4 && !this.#mustGiveWay(urgency);) {
       const { first } = log.pagesInUse;
       if (first === last || first >= end) break;
       last = first;
@@ -123,7 +140,9 @@ export class StoreUpkeep {
     let hasMore = freeBytes > FREE_KEPT[urgency](bytes);
     if (urgency === "quiet" && !hasMore) this.#commitsAtSpaceCheck = commits;
     // `committed` runs before the next commit begins, so the file never shrinks during a commit.
-    while (hasMore) await this.#write({ committed: () => hasMore = space.shrinkFile() });
+    // A step blocks the process, so it looks for waiting writes at the last moment.
+    const committed = () => hasMore = !this.#mustGiveWay(urgency) && space.shrinkFile();
+    while (hasMore) await this.#write({ committed });
   }
 
   /** Makes a commit that changes no record, and compacts `compactedBytes` of the log. */

@@ -121,6 +121,7 @@ export class KvWriter {
   #running: Promise<void> | null = null;
   #closed = false;
   #commits = 0;
+  #recordWrites = 0;
   /** The error of the last commit; null if that commit succeeded. */
   #failure: StorageError | null = null;
   readonly #lastFailedAt = new Map<StorageError["code"], number>();
@@ -149,6 +150,12 @@ export class KvWriter {
     return this.#commits;
   }
 
+  /** How many writes of records were ever queued, and how many of those still wait. */
+  get recordWrites(): { queued: number; waiting: number } {
+    const waiting = this.#queue.filter(({ address, isEnded }) => address[0] === "o" && !isEnded);
+    return { queued: this.#recordWrites, waiting: waiting.length };
+  }
+
   /** The reason why ordinary writes fail at present; null if they succeed. */
   get failure(): string | null {
     return this.space?.shortage ?? this.#failure?.message ?? null;
@@ -173,6 +180,7 @@ export class KvWriter {
       return refuse(writes, new StorageError("overloaded", message));
     }
     this.#queuedBytes += bytes;
+    if (address[0] === "o") this.#recordWrites++;
     return new Promise((resolve, reject) => {
       this.#queue.push({ address, writes, done: 0, isEnded: false, resolve, reject });
       // Start in a microtask, so that the first commit includes all writes submitted in this turn.

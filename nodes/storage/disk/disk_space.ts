@@ -160,7 +160,7 @@ export class DiskSpace {
     // The file only shrinks in a checkpoint.
     this.#checkpoint();
     if (outcome === "failed" && this.#shortage !== null) return this.makeRoom(1, false);
-    if (outcome === "done") this.#reserve.shrinkTo(this.#wantedReserve());
+    if (outcome !== "failed") this.#reserve.shrinkTo(this.#wantedReserve());
     this.measure();
     return outcome === "more";
   }
