@@ -102,10 +102,18 @@ Deno.test("admin: inspects, repairs and changes a cluster", async (t) => {
 
     await t.step("nodes join, replace, leave and are removed", async () => {
       const commit = async (...args: string[]) => {
-        assert.equal((await json(0, ...args, "--yes")).committed, true);
+        const { committed, warnings } = await json(0, ...args, "--yes");
+        assert.equal(committed, true);
+        assert.doesNotMatch(`${warnings}`, /rule 4/);
         assert.equal((await json(0, "transfers", "--watch")).left, 0);
       };
-      await commit("join", urlOf("n4"));
+      // The join cannot end while n3, which has ranges to hand over, is down.
+      await cluster.kill("n3");
+      assert.doesNotMatch(`${(await json(0, "join", urlOf("n4"), "--yes")).warnings}`, /rule 4/);
+      const early = await json(0, "leave", "n2", "--dry-run");
+      assert.match(`${early.warnings}`, /breaks rule 4.* transfers? (is|are) left/);
+      await cluster.restart("n3");
+      assert.equal((await json(0, "transfers", "--watch")).left, 0);
       await cluster.kill("n3");
       await commit("replace", "n3", urlOf("n5"));
       await commit("leave", "n2");

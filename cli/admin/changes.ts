@@ -13,6 +13,7 @@ import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";
 import type { Access } from "./access.ts";
 import { memberNamed } from "../../cluster/client/members.ts";
 import { askerOf } from "./findings.ts";
+import { ruleWarnings } from "./one_at_a_time.ts";
 import { log, print, report, table, wrapped } from "./output.ts";
 
 export interface ChangeFlags {
@@ -45,7 +46,10 @@ export async function change(
   const answer = await onceBelievedDown(makePlan, () => isDead).catch(explainPlan);
   const found = await survey(access, cluster);
   const goes = subject.node ?? null;
-  const warnings = risksOf(found.view, askerOf(access, found), { ...answer, act, goes });
+  const warnings = [
+    ...risksOf(found.view, askerOf(access, found), { ...answer, act, goes }),
+    ...await ruleWarnings(access, found, act, goes),
+  ];
   const plan = { ...answer, warnings: [...answer.warnings ?? [], ...warnings] };
   const lines = describe(act, subject, plan);
   if (!access.isJson) print(...lines);
