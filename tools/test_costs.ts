@@ -73,6 +73,7 @@ export const LONGEST: readonly string[] = [
   "tests/course/lesson_pictures_page_long_test.ts",
   "tests/laboratory/site_long_test.ts",
   "tests/operations/prometheus_alerts_long_test.ts",
+  "tests/operations/erasing_long_test.ts",
   "tests/operations/autoscale_long_test.ts",
   "tests/laboratory/workbench_page_long_test.ts",
   "tests/deploy/deploy_long_test.ts",
