@@ -59,6 +59,14 @@ Deno.test("nodes with --cluster-id run only in that cluster", (t) =>
       }
       match(await site.stop("new2"), /To found a new cluster instead, .* without --cluster-id/);
     });
+
+    await t.step("a damaged store is set aside, and refilled from that cluster", async () => {
+      const path = site.kv("new2");
+      Deno.writeFileSync(path, Deno.readFileSync(path).fill(255, 4_096, 12_288));
+      await site.start("new2", ...site.listed(1), ...flag);
+      await site.whole(1);
+      match(await site.warnings(1), /was set aside as \S+damaged/);
+    });
   }));
 
 Deno.test("the files of a killed node keep their bytes when they are read for their cluster", () =>

@@ -35,13 +35,14 @@ type Rows = (address: Address) => Promise<unknown>;
 /**
  * Reads the store's metadata documents with these names. Returns null if the store is missing,
  * empty, damaged, or of a format that this release cannot use: an opening tells these cases apart.
- * Throws {@link StorageError}.
+ * Throws {@link StorageError}. Tests replace `openKv`, which opens a remote store.
  */
 export async function previewStore(
   location: string,
   names: readonly string[],
+  openKv: (url: string) => Promise<Deno.Kv> = Deno.openKv,
 ): Promise<StorePreview | null> {
-  if (isRemote(location)) return await previewRemote(location, names);
+  if (isRemote(location)) return await previewRemote(location, openKv(location), names);
   if (!isFile(location) || fileSize(location) === 0) return null;
   try {
     using cleanup = new DisposableStack();
@@ -80,9 +81,13 @@ function keyOf(address: Address): Uint8Array {
   return Uint8Array.of(...keyPrefixOf(address), ...escaped, 0);
 }
 
-async function previewRemote(url: string, names: readonly string[]): Promise<StorePreview | null> {
+async function previewRemote(
+  url: string,
+  opening: Promise<Deno.Kv>,
+  names: readonly string[],
+): Promise<StorePreview | null> {
   try {
-    const { kv } = await KvConnection.of(Deno.openKv(url), url);
+    const { kv } = await KvConnection.of(opening, url);
     const rows: Rows = async (address) => (await kv.get(kvKey(address))).value;
     try {
       const format = formatInIdentity(await rows(metaAddress(IDENTITY)));

@@ -173,7 +173,6 @@ Deno.test("recovery: each story of the runbook ends with every key that can be s
     let context = "";
     await story("All machines are gone", async () => {
       await drill.follow("Before anything happens");
-      await drill.run("unset DYNAMO_RESTORED");
       context = contextOf(await get(drill.url, "user/1"));
       lose(await drill.withoutOwner(await drill.write("last"), ["n2"]));
       await drill.crash(all, "if [ $id = n2 ]; then mv data/n2 rescued; else rm -r data/$id; fi");
