@@ -14,6 +14,11 @@ export interface Connection {
   readonly closed: Promise<void>;
   /** Closes the connection, after the answers in progress if possible. */
   close(): Promise<void> | void;
+  /**
+   * Sends GOAWAY if the connection speaks HTTP/2 and no answer can be lost by that. It then
+   * resolves when the connection has closed, and otherwise at once.
+   */
+  goAway?(): Promise<void>;
 }
 
 /** Starts serving an accepted connection. Returns null if it has closed the connection instead. */
@@ -75,6 +80,11 @@ export class Port {
       turns = this.acceptedCount === count ? turns + 1 : 0;
     }
     await this.closeListener();
+  }
+
+  /** Asks the clients of HTTP/2 to finish their requests and leave, and waits until they have. */
+  async sendAway(): Promise<void> {
+    await Promise.all([...this.open].map((connection) => connection.goAway?.()));
   }
 
   /** Closes the listener and all connections. */

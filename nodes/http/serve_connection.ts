@@ -29,11 +29,37 @@ export function connectionServer(fetch: Fetch, onError: OnError): Serve | null {
   const serveOn = internals?.serveHttpOnConnection;
   if (serveOn === undefined) return null;
   return (connection) => {
-    const server = serveOn(connection, undefined, fetch, onError, () => {});
+    /** Undefined until the connection's first request. */
+    let isHttp2: boolean | undefined;
+    let mustGo = false;
+    const server = serveOn(
+      connection,
+      undefined,
+      (request) => {
+        if (isHttp2 === undefined) {
+          // Deno does not name the protocol. HTTP/1.1 requires Host, and HTTP/2 has `:authority`.
+          isHttp2 = !request.headers.has("host");
+          if (isHttp2 && mustGo) void close();
+        }
+        return fetch(request);
+      },
+      onError,
+      () => {},
+    );
     // `finished` and `shutdown` reject if the client breaks the connection, which is no error here.
-    return {
-      closed: server.finished.catch(() => {}),
-      close: () => server.shutdown().catch(() => {}),
+    const close = (): Promise<void> => server.shutdown().catch(() => {});
+    const goAway = async (): Promise<void> => {
+      mustGo = isShutdownGraceful();
+      if (isHttp2 === true && mustGo) await close();
     };
+    return { closed: server.finished.catch(() => {}), close, goAway };
   };
+}
+
+/**
+ * True if Deno's `shutdown`, which sends GOAWAY, still answers the requests that are running or on
+ * their way. Deno 2.9.6 drops their answers, which would make writes indeterminate.
+ */
+function isShutdownGraceful(): boolean {
+  return Deno.version.deno.localeCompare("2.9.10", "en", { numeric: true }) >= 0;
 }

@@ -7,11 +7,13 @@
  *
  * 1. *Drain.* `/ready` fails, and the node keeps serving until load balancers have noticed. From
  *    here on, each answer asks its client to close the connection, and to use other nodes.
- * 2. *Refuse.* New requests get a definite 503, and peers are asked to end their streams. The
- *    listener closes, and a refused connection is definite too.
- * 3. *Finish.* Running requests get their answers, and an upload that takes too long is refused.
+ * 2. *Send away.* The listener closes, and a refused connection is definite. Then connections of
+ *    HTTP/2 get GOAWAY, and the requests that were on their way are still served. An earlier GOAWAY
+ *    would only make a client connect again, perhaps just as the listener closes.
+ * 3. *Refuse.* New requests get a definite 503, and peers are asked to end their streams.
+ * 4. *Finish.* Running requests get their answers, and an upload that takes too long is refused.
  *    Then the replica stops, and the store is closed.
- * 4. *Linger.* The node keeps refusing until the last connection has closed, or until the client
+ * 5. *Linger.* The node keeps refusing until the last connection has closed, or until the client
  *    library has dropped its idle connections. Any connection still open then belongs to another
  *    kind of client.
  */
@@ -23,6 +25,7 @@ import type { NodeService } from "../host/node_service.ts";
 import { refuseUploads } from "../http/request_body.ts";
 import type { Rest } from "../rest/rest.ts";
 import type { NodeLog } from "../system/log.ts";
+import { waitAtMost } from "../system/wait_at_most.ts";
 import type { Listening } from "./listen.ts";
 
 /**
@@ -40,19 +43,21 @@ export type StopPace = "planned" | "prompt";
  */
 const IDLE_EXPIRED_MS = CLIENT_IDLE_MS + 500;
 /**
- * A stopping node stops lingering (step 4) when no client has asked for keys for this long. The
+ * A stopping node stops lingering (step 5) when no client has asked for keys for this long. The
  * time for a prompt stop is shorter than the Retry-After for which a refused client of any release
  * stays away.
  */
 const QUIET_MS: Readonly<Record<StopPace, number>> = { planned: IDLE_EXPIRED_MS, prompt: 500 };
+/** The longest time for which the node serves on in step 2. A client needs one round trip. */
+const SEND_AWAY_MS = 500;
 /**
- * The time limit for steps 2 to 4 of the stop. A planned stop extends it until the connections that
+ * The time limit for steps 3 to 5 of the stop. A planned stop extends it until the connections that
  * were idle at step 1 have expired.
  */
 const FINISH_MS = 3_000;
 /**
- * The default time for draining. Together with {@link FINISH_MS}, it fits into the 10 s after which
- * Docker kills a container.
+ * The default time for draining. Together with {@link SEND_AWAY_MS} and {@link FINISH_MS}, it fits
+ * into the 10 s after which Docker kills a container.
  */
 const DRAIN_MS = 5_000;
 /** The node assumes that a load balancer watches it if `/ready` was requested within this time. */
@@ -99,7 +104,7 @@ export class Shutdown {
   }
 
   /**
-   * Stops the node (steps 2 to 4). A second call waits for the same stop, and speeds it up if its
+   * Stops the node (steps 2 to 5). A second call waits for the same stop, and speeds it up if its
    * pace is `prompt`.
    */
   stop(pace: StopPace): Promise<void> {
@@ -111,6 +116,11 @@ export class Shutdown {
     const { service, rest, requests, listening, changes, log } = this.node;
     const { port } = listening;
     const idleExpiredAtMs = requests.endKeepAlive() + IDLE_EXPIRED_MS;
+    const notListening = port.stopListening();
+    const sentAway = notListening.then(() => port.sendAway());
+    // A prompt stop refuses at once, because the node may have found that it must not serve.
+    if (pace === "planned") await waitAtMost(SEND_AWAY_MS, sentAway);
+
     const finishedAtMs = performance.now() + FINISH_MS;
     const endMs = pace === "planned" ? Math.max(finishedAtMs, idleExpiredAtMs) : finishedAtMs;
     const waitWhile = async (holds: () => boolean): Promise<void> => {
@@ -118,7 +128,7 @@ export class Shutdown {
     };
 
     service.stopAccepting();
-    await port.stopListening();
+    await notListening;
 
     await waitWhile(() => requests.size + rest.batches.open + service.host.requestsWaiting > 0);
     refuseUploads("the node is stopping");

@@ -3,6 +3,7 @@ import { doesNotMatch, equal, match, rejects } from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
 import tls from "node:tls";
+import { Http2Client } from "../../tests/support/http2_client.ts";
 import { statusOf } from "../../tests/support/live_cluster.ts";
 import { until } from "../../tests/support/until.ts";
 import { askNode } from "../rpc/one_shot_call.ts";
@@ -110,6 +111,9 @@ inDirectory.test("after SIGTERM a node is not ready, serves on, and finishes its
 
     using upload = await connectTo(url);
     upload.socket.write(putOf("slow", 2));
+    using http2 = new Http2Client(url);
+    const endUpload = http2.beginPut("slow-over-http2");
+    equal(await http2.put("quick"), 200);
     using later = await connectTo(url);
     const served = await later.send(putOf("later"));
     match(served, /^HTTP\/1.1 200 .*connection: close/is);
@@ -118,6 +122,8 @@ inDirectory.test("after SIGTERM a node is not ready, serves on, and finishes its
     node.child.kill("SIGINT");
     await untilNotListening(url);
     match(await upload.send("b"), /^HTTP\/1.1 200 .*connection: close/is);
+    // Under Deno 2.9.6, GOAWAY would lose this answer. `tests/package` has a later Deno.
+    equal(await endUpload(), 200);
     equal((await node.child.status).code, 0);
   } finally {
     await node.end("SIGKILL");

@@ -32,6 +32,7 @@ import {
   runsExamples,
   runsReleasedExamples,
 } from "./installed_testing.ts";
+import { Http2Client } from "../support/http2_client.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { brokenLinks, pages } from "../support/markdown.ts";
 import { filesBelow } from "../support/sources.ts";
@@ -84,7 +85,18 @@ function runsNode({ start }: Installed): Promise<void> {
     // The Deno version matters: earlier ones trust a copied X.509 version 1 certificate, and stall
     // on padded frames.
     assert.match(await textAt(`${url}/metrics`), /deno_version="2\.9\.10"/);
+    await sendsGoAway(url, pid);
   });
+}
+
+/** Stops a node. A busy client of HTTP/2 must get GOAWAY, and no put of it may fail. */
+async function sendsGoAway(url: string, pid: number): Promise<void> {
+  using client = new Http2Client(url);
+  const endUpload = client.beginPut("slow");
+  assert.equal(await client.put("first"), 200);
+  Deno.kill(pid, "SIGTERM");
+  for (let i = 0; !client.hasGoAway; i++) assert.equal(await client.put(`k${i}`), 200);
+  assert.equal(await endUpload(), 200);
 }
 
 Deno.test("package: Deno's tasks work in a clone that npm has installed and packed", async () => {
@@ -126,7 +138,10 @@ Deno.test("package: it installs in a project, and works with the clone gone", as
         assert.doesNotMatch(help, /deno task/);
       }
     });
-    await t.step("a node has the launcher's runtime settings", () => runsNode(project));
+    await t.step(
+      "a node has the launcher's runtime settings, and sends GOAWAY",
+      () => runsNode(project),
+    );
     await t.step("the other commands run", () => runsOtherCommands(project));
     await t.step("startCluster keeps its contract", () => keepsContract(project));
     await t.step("a test's cluster ends with the test", () => endsWithTest(project));
