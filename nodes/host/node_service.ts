@@ -24,6 +24,7 @@ import type { RecordStore } from "../storage/storage.ts";
 import { DurableMembership } from "./durable_membership.ts";
 import { EventStream } from "./event_stream.ts";
 import { copyWarnings, lostRecordWarnings, siblingWarnings, twinWarnings } from "./fitness.ts";
+import { ForwardVerdicts } from "./forward_verdicts.ts";
 import { Host } from "./host.ts";
 import { KeyLimit } from "./key_limit.ts";
 import { KvGate } from "./kv_gate.ts";
@@ -57,7 +58,8 @@ export class NodeService {
   readonly replica: Replica;
   readonly host: Host;
   readonly peers: RpcClient;
-  private readonly caller: PeerCaller;
+  /** Calls a peer as the replica does, through any injected faults. */
+  readonly caller: PeerCaller;
   /**
    * The wrapper that injects latency, loss and faults into calls to peers; null if none can be
    * injected.
@@ -76,6 +78,7 @@ export class NodeService {
   readonly reachability: Reachability;
   readonly restores: RestoreWatch;
   readonly readiness = new Readiness(this);
+  private readonly forwards = new ForwardVerdicts(this);
   private readonly transfers = new TransferWatch(this);
   private readonly membershipListeners = new Set<() => void>();
   private readonly closers: { close(): void }[] = [];
@@ -109,16 +112,16 @@ export class NodeService {
       ca,
       handshake: this.contacts,
     });
-    this.caller = new KnownValueCaller(this.peers, store);
     const { self } = this.boot;
     this.faults = options.allowFaults === true ? new Faults(self, random.child("faults")) : null;
     const environment = this.environment(this.faults, random.child("latency"));
     this.calls = environment.calls;
+    this.caller = this.contacts.watching(environment.caller);
     this.replica = new Replica(initialConfig, random.child("replica"), this.boot);
     this.host = new Host(
       this.replica,
       environment.store,
-      this.contacts.watching(this.calls ?? this.caller),
+      this.caller,
       options.onDefect,
       () => this.onMembershipSaved(),
     );
@@ -147,13 +150,13 @@ export class NodeService {
    * needed.
    */
   private environment(faults: Faults | null, random: SeededRandom) {
-    const { store, initialConfig, caller: inner, memberOf, boot: { self } } = this;
+    const { store, initialConfig, memberOf, boot: { self } } = this;
+    const inner = new KnownValueCaller(this.peers, store);
     const { legs, zones, loss = 0 } = this.options;
     const listener: FaultyListener["handle"] = (from, request, answer) => {
       this.meter.load.onPeer(request);
       this.reachability.onCall();
-      const error = request.method === "forward" &&
-        this.keyLimit.refusalOf(request.request, request.requestId);
+      const error = request.method === "forward" && this.forwards.refusalOf(request);
       if (error) answer({ status: "error", error });
       else this.host.peer(from, request, answer);
     };
@@ -161,12 +164,13 @@ export class NodeService {
       ? null
       : new FaultyCaller({ inner, self, memberOf, legs, zones, loss, faults, random });
     if (calls !== null) this.closers.push(calls);
-    if (faults === null) return { store, calls, listener };
+    const caller = calls ?? inner;
+    if (faults === null) return { store, calls, caller, listener };
     const disk = new FaultyStore(store, faults);
     const patienceMs = TIMEOUT_FACTOR_MAX * initialConfig.config.timeoutMs;
     const faultyListener = new FaultyListener(self, faults, listener, patienceMs);
     this.closers.push(disk, faultyListener);
-    return { store: disk, calls, listener: faultyListener.handle };
+    return { store: disk, calls, caller, listener: faultyListener.handle };
   }
 
   get config(): ClusterConfig {
@@ -192,9 +196,10 @@ export class NodeService {
 
   /** Switches to a new secret and CA for all later calls to other nodes. */
   useCredentials(secret: string | null, ca: string | undefined): void {
-    if (secret !== this.secret || ca !== this.ca) this.contacts.onNewCredentials();
+    if (secret === this.secret && ca === this.ca) return;
     this.options = { ...this.options, secret, ca };
     this.peers.useCredentials(secret, ca);
+    this.contacts.refusals.onNewCredentials();
   }
 
   /**
@@ -251,6 +256,10 @@ export class NodeService {
 
   get clusterIds(): string[] {
     return clusterIdsOf(this.initialConfig, this.replica.durableMembership);
+  }
+
+  get isMember(): boolean {
+    return this.replica.membership.isActive(this.boot.self);
   }
 
   /** The ids of the other active members. */
@@ -342,6 +351,7 @@ export class NodeService {
     const timer = setInterval(() => {
       if (isRestoring) check();
       this.transfers.poll();
+      this.contacts.refusals.poll();
       this.restores.poll().catch(this.options.onDefect);
       this.readiness.poll().catch(this.options.onDefect);
       if (this.replica.isReady) this.gate.poll().catch(this.options.onDefect);

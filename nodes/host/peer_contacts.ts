@@ -18,15 +18,16 @@ import type { PeerCaller } from "../rpc/peer_caller.ts";
 import { ADDRESS_CHANGED, STILL_CONNECTING } from "../rpc/peer_caller.ts";
 import { fits, isObject, shown } from "../codec/guards.ts";
 import { NODE_URL } from "../rpc/membership_guards.ts";
-import { causeOf, type Refusal, refusalIn } from "./call_failures.ts";
+import { causeOf, refusalIn } from "./call_failures.ts";
 import type { KvGate } from "./kv_gate.ts";
 import { isOtherFounding, whyLacksZoneRule } from "./node_identity.ts";
+import { Refusals, type RefusedNode } from "./refusals.ts";
 
 /**
  * The parts of this node that `PeerContacts` uses. Their values can change, so they are read at
  * each use.
  */
-interface OwnNode {
+interface OwnNode extends RefusedNode {
   readonly config: ClusterConfig;
   readonly initialConfig: InitialClusterConfig;
   /**
@@ -37,11 +38,8 @@ interface OwnNode {
   readonly gate: Pick<KvGate, "reportedAccess" | "hear">;
   readonly tokens: { readonly keys: readonly string[]; learn(keys: unknown): void };
   readonly isRestored: boolean;
-  readonly uptimeMs: number;
   readonly clusterIds: readonly string[];
   readonly self: { readonly id: NodeId; readonly url: string };
-  /** The ids of the other active members. */
-  readonly peerIds: readonly NodeId[];
   urlOf(id: NodeId): string | null;
 }
 
@@ -59,11 +57,6 @@ interface Contact {
   wasReached: boolean;
   /** The reason why the last call to the peer failed; null once the peer is heard from. */
   failure: string | null;
-  /**
-   * The last failed call, if the peer refused it. Unlike `failure`, only an answer from the peer
-   * clears this, not gossip about it.
-   */
-  refusal: Refusal | null;
   /**
    * This node's uptime at the first failed call since the peer's last answer; null if no call has
    * failed since.
@@ -107,17 +100,15 @@ export class PeerContacts implements Handshake {
    */
   private readonly strangers = new Map<string, number>();
   /**
-   * True if a peer has accepted a call from this node since its start, or since its credentials
-   * changed.
-   */
-  private wasAccepted = false;
-  /**
    * This node's uptime at the last claim from each member of another cluster, by that member's URL.
    * The latest claim comes last.
    */
   private readonly claims = new Map<string, number>();
+  readonly refusals: Refusals;
 
-  constructor(private readonly node: OwnNode, private readonly listener?: ContactListener) {}
+  constructor(private readonly node: OwnNode, private readonly listener?: ContactListener) {
+    this.refusals = new Refusals(node);
+  }
 
   introduction(): Introduction {
     const { clusterIds, self: { url }, initialConfig: { ring: { zoneRule } }, tokens } = this.node;
@@ -148,7 +139,7 @@ export class PeerContacts implements Handshake {
   onCallee(envelope: Envelope & Introduction): string | null {
     const refusal = this.checkCluster(envelope) ?? this.whyTooOld(envelope);
     if (refusal !== null) return refusal;
-    this.wasAccepted = true;
+    this.refusals.onAccepted();
     this.onReached(envelope.sender);
     return null;
   }
@@ -159,15 +150,6 @@ export class PeerContacts implements Handshake {
         "release 0.5 or later, or stop all nodes and go back together";
     }
     return whyLacksZoneRule(this.node.initialConfig, sender, zoneRule);
-  }
-
-  /**
-   * Forgets which peers accepted or refused this node, since that applied to its old secret and
-   * certificates.
-   */
-  onNewCredentials(): void {
-    this.wasAccepted = false;
-    for (const contact of this.contacts.values()) contact.refusal = null;
   }
 
   /** Wraps the caller, so that `PeerContacts` notices when a failing peer answers again. */
@@ -203,8 +185,7 @@ export class PeerContacts implements Handshake {
       this.logFailure(observation.peer);
     } else if (observation.type === "call-failed" && observation.reason !== ADDRESS_CHANGED) {
       const { to, reason } = observation;
-      const kind = refusalIn(reason);
-      this.contactOf(to).refusal = kind && { kind, reason };
+      this.refusals.onFailure(to, reason);
       this.onFailure(to, reason);
     } else if (observation.type === "silent") {
       const { peer } = observation;
@@ -217,28 +198,6 @@ export class PeerContacts implements Handshake {
     contact.failure = reason;
     contact.failingSinceMs ??= this.node.uptimeMs;
     this.logFailure(peer);
-  }
-
-  /**
-   * The peers' refusal of this node, if the fault seems to be this node's own; null otherwise.
-   *
-   * A node that was accepted since its start has not changed, so it is at fault only if it has
-   * several peers and all of them refuse it. Refused certificates are ignored in that case, because
-   * otherwise all nodes would report a fault at once when a shared certificate expires.
-   */
-  get refusal(): Refusal | null {
-    const { peerIds } = this.node;
-    const refusals = peerIds.flatMap((id) => this.contactOf(id).refusal ?? []);
-    const ofNode = refusals.filter(({ kind }) => kind !== "certificate");
-    const isRefusedByAll = peerIds.length > 1 && ofNode.length === peerIds.length;
-    if (!isRefusedByAll && this.wasAccepted) return null;
-    const suspect = isRefusedByAll ? ofNode : refusals.filter(({ kind }) => kind !== "identity");
-    const refusal = suspect.find(({ kind }) => kind === "secret") ?? suspect[0];
-    if (refusal === undefined) return null;
-    const { kind, reason } = refusal;
-    const why = kind === "secret" ? "one side has another secret" : reason;
-    const ids = peerIds.filter((id) => this.contactOf(id).refusal?.kind === kind).join(", ");
-    return { kind, reason: `no peer accepts this node, and calls to ${ids} are refused: ${why}` };
   }
 
   /**
@@ -284,11 +243,11 @@ export class PeerContacts implements Handshake {
     const warn = (code: WarningCode, text: string | null): Warning[] =>
       text === null ? [] : [{ code, text }];
     const ofPeers = this.node.peerIds.flatMap((id) => {
-      const { failure, refusal, isDown, logged, difference } = this.contactOf(id);
+      const { failure, isDown, logged, difference } = this.contactOf(id);
       // A peer that is down shows in the status anyway. Warn about a peer that is up but cannot be
       // called, which nothing else would show.
       const isOneWay = !isDown && logged.size > 0;
-      const cause = refusal?.reason ?? (isOneWay ? failure : null);
+      const cause = this.refusals.of(id)?.reason ?? (isOneWay ? failure : null);
       return [
         ...warn("peer-unreachable", cause && this.unreachable(id, cause)),
         ...warn("settings-differ", difference),
@@ -378,7 +337,7 @@ export class PeerContacts implements Handshake {
     contact.isDown = false;
     contact.wasReached = true;
     contact.failure = null;
-    contact.refusal = null;
+    this.refusals.onAnswer(peer);
     contact.failingSinceMs = null;
     contact.logged.clear();
   }
@@ -414,7 +373,6 @@ export class PeerContacts implements Handshake {
         isDown: false,
         wasReached: false,
         failure: null,
-        refusal: null,
         failingSinceMs: null,
         logged: new Set<string>(),
         difference: null,

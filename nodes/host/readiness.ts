@@ -39,25 +39,24 @@ interface Unready {
 }
 
 /**
- * The kinds of requests that a node can refuse, from the first that it gives up to the last. A node
- * that refuses one kind also refuses the kinds before it.
+ * The kinds of requests that a node can refuse.
  *
- * - `keys`: clients' requests to `/kv`.
+ * - `keys`: clients' requests to `/kv`, as they arrive.
+ * - `writes`: puts and deletes of clients, also forwarded ones, just before they are carried out.
  * - `operations`: an operator's changes, repairs, imports and listings.
  * - `exports`: pages of the node's records.
  * - `peers`: the calls of other nodes.
  */
-const REQUEST_KINDS = ["keys", "operations", "exports", "peers"] as const;
+const REQUEST_KINDS = ["keys", "writes", "operations", "exports", "peers"] as const;
 type RequestKind = typeof REQUEST_KINDS[number];
 
 interface Reason {
   readonly title: string;
   /** The mildest form of `/ready` that fails. If `plain` fails, so does `quorum`. */
   readonly fails: "plain" | "quorum";
-  /** The last of {@link REQUEST_KINDS} that the node refuses; null if it serves every request. */
-  readonly refuses: RequestKind | null;
-  /** Returns the detail while the reason holds, and otherwise null. */
-  readonly why: (node: OwnNode) => string | null;
+  readonly refuses: readonly RequestKind[];
+  /** Returns the detail while the reason holds for a write quorum of `w`, and otherwise null. */
+  readonly why: (node: OwnNode, w: number) => string | null;
 }
 
 /** If several reasons hold, the first is reported. */
@@ -65,87 +64,94 @@ const REASONS: readonly Reason[] = [
   {
     title: "The node is stopping",
     fails: "plain",
-    refuses: null,
+    refuses: [],
     why: ({ state }) => state === "draining" ? "the node is about to stop" : null,
   },
   {
     title: "The node has left the cluster",
     fails: "plain",
-    refuses: null,
+    refuses: [],
     why: ({ memberStatus }) => memberStatus === "left" ? "the node has left the cluster" : null,
   },
   {
     title: "The node was removed from the cluster",
     fails: "plain",
-    refuses: null,
+    refuses: [],
     why: ({ memberStatus }) =>
       memberStatus === "removed" ? "the node was removed from the cluster" : null,
   },
   {
     title: "The node is stopping",
     fails: "plain",
-    refuses: "peers",
+    refuses: ["keys", "operations", "exports", "peers"],
     why: ({ state }) => state === "stopping" ? "the node is stopping" : null,
   },
   {
     title: "The node is starting",
     fails: "plain",
-    refuses: "exports",
+    refuses: ["keys", "operations", "exports"],
     why: ({ replica }) =>
       replica.isReady ? null : "the node is asking its peers what they remember of it",
   },
   {
     title: "Another cluster claims the node",
     fails: "plain",
-    refuses: "operations",
+    refuses: ["keys", "operations"],
     why: ({ contacts }) => contacts.claim,
   },
   {
     title: "The node waits for a restore",
     fails: "plain",
-    refuses: null,
+    refuses: [],
     why: ({ replica }) => replica.restoring && replica.diskSuspicion,
   },
   {
     title: "The node's disk may be outdated",
     fails: "plain",
-    refuses: null,
+    refuses: [],
     why: ({ replica }) => replica.diskSuspicion,
   },
   {
     title: "The node and its peers have different secrets",
     fails: "plain",
-    refuses: null,
+    refuses: [],
     why: (node) => whyAtFault(node, "secret"),
   },
   {
     title: "A certificate is refused between the node and its peers",
     fails: "plain",
-    refuses: null,
+    refuses: [],
     why: (node) => whyAtFault(node, "certificate"),
   },
   {
     title: "The node's peers take it for a node of another cluster",
     fails: "plain",
-    refuses: null,
+    refuses: [],
     why: (node) => whyAtFault(node, "identity"),
   },
   {
     title: "The node may not serve keys without a token",
     fails: "plain",
-    refuses: "keys",
+    refuses: ["keys"],
     why: ({ gate }) => gate.whyClosed,
   },
   {
     title: "The node's storage fails",
     fails: "plain",
-    refuses: null,
+    refuses: [],
     why: ({ store: { failure } }) => failure && `the storage fails: ${failure}`,
+  },
+  {
+    // This is no proof of the node's own fault: a peer with a wrong secret turns well nodes away.
+    title: "Too many members turn the node away",
+    fails: "quorum",
+    refuses: ["writes"],
+    why: ({ contacts }, w) => contacts.refusals.whyTooFew(w),
   },
   {
     title: "The node's disk is not confirmed or complete",
     fails: "quorum",
-    refuses: null,
+    refuses: [],
     why: ({ replica: { recovery: { status, waitingFor } } }) =>
       status === "settled"
         ? null
@@ -154,23 +160,22 @@ const REASONS: readonly Reason[] = [
   {
     title: "Too few members are within reach",
     fails: "quorum",
-    refuses: null,
+    refuses: [],
     why: whyTooFewInReach,
   },
   {
     title: "No peer reaches the node",
     fails: "quorum",
-    refuses: null,
+    refuses: [],
     why: (node) => peersToCall(node).length === 0 ? null : node.reachability.whyUnreached,
   },
 ];
 
 const OWN_FAULTS = REASONS.filter(({ fails }) => fails === "plain");
 /** The reasons that refuse each kind of request. Every request checks them, so they are listed. */
-const REFUSING = new Map(REQUEST_KINDS.map((kind, rank) => [
-  kind,
-  REASONS.filter(({ refuses }) => refuses !== null && REQUEST_KINDS.indexOf(refuses) >= rank),
-]));
+const REFUSING = new Map(
+  REQUEST_KINDS.map((kind) => [kind, REASONS.filter(({ refuses }) => refuses.includes(kind))]),
+);
 
 export class Readiness {
   /** True if the check of `/ready?quorum` has passed at least once since the start. */
@@ -178,9 +183,12 @@ export class Readiness {
 
   constructor(private readonly node: OwnNode) {}
 
-  /** Returns the reason why the node refuses requests of this kind; null if it serves them. */
-  whyRefused(kind: RequestKind): string | null {
-    return this.firstOf(REFUSING.get(kind) ?? [])?.detail ?? null;
+  /**
+   * Returns the reason why the node refuses requests of this kind; null if it serves them. `w` is a
+   * write's own W, if it has one.
+   */
+  whyRefused(kind: RequestKind, w?: number): string | null {
+    return this.firstOf(REFUSING.get(kind) ?? [], w)?.detail ?? null;
   }
 
   /** `/ready`: the fault for which clients should prefer other nodes; null if the node has none. */
@@ -223,9 +231,9 @@ export class Readiness {
     return this.node.reachability.poll(() => peersToCall(this.node));
   }
 
-  private firstOf(reasons: readonly Reason[]): Unready | null {
+  private firstOf(reasons: readonly Reason[], w: number = this.node.config.w): Unready | null {
     for (const { title, why } of reasons) {
-      const detail = why(this.node);
+      const detail = why(this.node, w);
       if (detail !== null) return { title, detail };
     }
     return null;
@@ -258,7 +266,7 @@ function peersToCall(node: OwnNode): NodeId[] {
  * peer's call back to it was refused.
  */
 function whyAtFault({ contacts, reachability }: OwnNode, kind: Refusal["kind"]): string | null {
-  const { refusal } = contacts;
+  const refusal = contacts.refusals.ownFault;
   if (refusal !== null) return refusal.kind === kind ? refusal.reason : null;
   const { wasReached, failures, whyUnreached } = reachability;
   const [first] = wasReached ? [] : failures.flatMap(({ reason }) => refusalIn(reason) ?? []);

@@ -40,10 +40,11 @@ const FAILURES: Readonly<Record<number, DocumentedAnswer>> = {
   400: "Malformed or out of range; `detail` names the field, its value and what is allowed",
   421: "The key's owners changed during the request: try again",
   503:
-    "Too few replicas answered, or the node is overloaded or stopping; see `definite`. Recovering " +
-    "replicas do not count for reads: `detail` names them and the nodes that they wait for. A get " +
-    "that finds nothing in a lost range is the problem `range-lost`: the key may be on a missing " +
-    "disk. So is every delete without a context there, or in a range that is in doubt",
+    "Too few replicas answered, or the node is overloaded, is stopping, or is turned away by too " +
+    "many members for a write; see `definite`. Recovering replicas do not count for reads: " +
+    "`detail` names them and the nodes that they wait for. A get that finds nothing in a lost " +
+    "range is the problem `range-lost`: the key may be on a missing disk. So is every delete " +
+    "without a context there, or in a range that is in doubt",
 };
 
 export function kvRoutes({ config }: NodeService, kv: KvHandlers): RouteTable {
@@ -194,7 +195,7 @@ export class KvHandlers {
       return problemAnswer("overloaded", timeoutMs);
     }
     const value = encodedValue(bytes);
-    const reply = await this.ask({
+    const answer = await this.write(source, asked, {
       ...options,
       timeoutMs,
       method: "put",
@@ -204,13 +205,27 @@ export class KvHandlers {
       ...opened,
     });
     this.budget.release(length);
-    return keyAnswer(source, asked, reply, this.answerOptions);
+    return answer;
   }
 
   private async delete(source: CallSource, asked: KeyRequest): Promise<HttpAnswer> {
     const { key, options } = asked;
-    const reply = await this.ask({ ...options, method: "delete", key, ...this.open(asked) });
-    return keyAnswer(source, asked, reply, this.answerOptions);
+    return await this.write(source, asked, {
+      ...options,
+      method: "delete",
+      key,
+      ...this.open(asked),
+    });
+  }
+
+  private async write(
+    source: CallSource,
+    asked: KeyRequest,
+    request: ClientRequest,
+  ): Promise<HttpAnswer> {
+    const notReady = this.service.readiness.whyRefused("writes", request.w);
+    if (notReady !== null) return problemAnswer("not-ready", notReady);
+    return keyAnswer(source, asked, await this.ask(request), this.answerOptions);
   }
 
   private open({ key, token }: KeyRequest): Opened {

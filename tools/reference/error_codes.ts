@@ -104,7 +104,9 @@ const EXPLANATIONS: Readonly<Record<NodeProblemCode, Explanation>> = {
   },
   "removed": { remedy: "Send the request to a node that is still a member." },
   "not-ready": {
-    cause: "For example, the node is starting, is stopping, or is claimed by another cluster.",
+    cause: "For example, the node is starting, is stopping, or is claimed by another cluster. A " +
+      "write also gets this code from " +
+      "[a node that is turned away](#writes-at-a-node-that-is-turned-away).",
     remedy: "Send the request to another node.",
   },
   "too-many-keys": {
