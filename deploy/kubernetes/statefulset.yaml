@@ -11,7 +11,13 @@ spec:
   serviceName: dynamo-peers
   # The founders wait for each other, so they must start together.
   podManagementPolicy: Parallel
-  # A restarted node gets this long to receive its hints before the next one stops.
+  # A change of this file restarts no pod: run roll.sh after it. With Parallel, Kubernetes' own
+  # rolling update would stop a second pod while one is down.
+  updateStrategy:
+    type: OnDelete
+    # Clears the default of a StatefulSet that had a rolling update, or `kubectl apply` would fail.
+    rollingUpdate: null
+  # roll.sh gives a restarted node this long to receive its hints before the next one stops.
   minReadySeconds: 15
   selector:
     matchLabels:
@@ -69,8 +75,8 @@ spec:
             httpGet: { path: /health, port: http }
             timeoutSeconds: 5
             failureThreshold: 6
-          # A rollout waits until the new pod has reached a quorum. The pod stays ready if peers
-          # fail later.
+          # roll.sh waits until the new pod has reached a quorum. The pod stays ready if peers fail
+          # later.
           readinessProbe:
             httpGet: { path: "/ready?started", port: http }
             periodSeconds: 5

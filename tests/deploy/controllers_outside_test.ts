@@ -5,105 +5,33 @@
  * `deploy_outside_test.ts` needs.
  */
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { withDirectory } from "../support/live_cluster.ts";
 import { until } from "../support/until.ts";
-import { broken, deployFile } from "./deploy_files.ts";
-import { type Kubectl, withControlPlane } from "./kubernetes.ts";
+import { deployFile } from "./deploy_files.ts";
+import { withControlPlane } from "./kubernetes.ts";
+import { addMachines, NODES, Objects } from "./objects.ts";
 
-interface Pod {
-  readonly metadata: { name: string; deletionTimestamp?: string; labels: Record<string, string> };
-  readonly spec: { nodeName?: string };
-  readonly status: { phase: string };
-}
-
-class Objects {
-  constructor(private readonly directory: string, private readonly kubectl: Kubectl) {}
-
-  async run(...args: string[]): Promise<string> {
-    const { success, output } = await this.kubectl(...args);
-    assert.ok(success, output);
-    return output;
-  }
-
-  async create(text: string): Promise<void> {
-    const path = join(this.directory, "object.yaml");
-    await Deno.writeTextFile(path, text);
-    await this.run("create", "-f", path);
-  }
-
-  field(object: string, path: string): Promise<string> {
-    return this.run("get", object, `--output=jsonpath={${path}}`);
-  }
-
-  async pods(selector: string): Promise<Pod[]> {
-    return JSON.parse(await this.run("get", "pods", `--selector=${selector}`, "--output=json"))
-      .items;
-  }
-
-  async report(pod: string, status: object): Promise<void> {
-    await this.run("patch", "pod", pod, "--subresource=status", "-p", JSON.stringify({ status }));
-  }
-}
-
-const NODES = "app.kubernetes.io/name=dynamo";
 const READY = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
-
-async function addMachines(objects: Objects): Promise<void> {
-  const room = "{ cpu: 16, memory: 64Gi, pods: 110 }";
-  const taint = "{ key: node-role.kubernetes.io/control-plane, effect: NoSchedule }";
-  for (const [i, name] of ["control", "worker1", "worker2"].entries()) {
-    await objects.create(`apiVersion: v1
-kind: Node
-metadata: { name: ${name}, labels: { kubernetes.io/hostname: ${name} } }
-spec: { taints: [${name === "control" ? taint : ""}] }
-status: { allocatable: ${room}, capacity: ${room} }
----
-apiVersion: v1
-kind: PersistentVolume
-metadata: { name: v${i} }
-spec: { capacity: { storage: 10Gi }, accessModes: [ReadWriteOnce], hostPath: { path: /v${i} } }`);
-  }
-}
 
 async function placesFounders(objects: Objects): Promise<void> {
   await addMachines(objects);
   await objects.create(deployFile("kubernetes/disruption-budget.yaml"));
-  const set = deployFile("kubernetes/statefulset.yaml");
-  await objects.create(broken(set, "minReadySeconds: 15", "minReadySeconds: 0"));
+  await objects.create(deployFile("kubernetes/statefulset.yaml"));
   const machines = async () =>
     (await objects.pods(NODES)).flatMap(({ spec }) => spec.nodeName ?? []);
   await until("three pods have a machine", async () => (await machines()).length === 3);
   assert.deepEqual(new Set(await machines()), new Set(["worker1", "worker2"]));
 }
 
-async function rollsOneByOne(objects: Objects): Promise<void> {
+async function budgetsOnePod(objects: Objects): Promise<void> {
   const allowed = (count: string) =>
     until(`the budget allows ${count} evictions`, async () => {
       return await objects.field("pdb/dynamo", ".status.disruptionsAllowed") === count;
     });
-  const ending = async () =>
-    (await objects.pods(NODES)).filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
-      .map(({ metadata }) => metadata.name);
   for (const i of [0, 1, 2]) await objects.report(`dynamo-${i}`, READY);
   await allowed("1");
-  await objects.run("rollout", "restart", "statefulset/dynamo");
-  for (const [done, pod] of ["dynamo-2", "dynamo-1", "dynamo-0"].entries()) {
-    await until(`${pod} is stopped`, async () => (await ending()).length > 0);
-    assert.deepEqual(await ending(), [pod]);
-    await objects.run("delete", "pod", pod, "--force", "--wait=false");
-    await until(`${pod} is there again`, async () => {
-      const updated = await objects.field("statefulset/dynamo", ".status.updatedReplicas");
-      return Number(updated) === done + 1 &&
-        await objects.field(`pod/${pod}`, ".spec.nodeName") !== "";
-    });
-    // The pod is reported as running but not ready, as if its probe failed.
-    await objects.report(pod, { phase: "Running" });
-    await allowed("0");
-    assert.deepEqual(await ending(), []);
-    await objects.report(pod, READY);
-  }
-  await allowed("1");
+  await objects.report("dynamo-0", { conditions: [{ type: "Ready", status: "False" }] });
+  await allowed("0");
 }
 
 async function repeatsOnlyInterruptedShards(objects: Objects): Promise<void> {
@@ -146,8 +74,8 @@ Deno.test("deploy: Kubernetes' controllers run the StatefulSet and the Job as me
       const objects = new Objects(directory, kubectl);
       await t.step("three founders start beside a tainted control plane, before any is ready", () =>
         placesFounders(objects));
-      await t.step("a rollout and the disruption budget wait for a pod that is not ready", () =>
-        rollsOneByOne(objects));
+      await t.step("the disruption budget waits for a pod that is not ready", () =>
+        budgetsOnePod(objects));
       await t.step("a shard is repeated after a kill or an eviction, and not after a fault", () =>
         repeatsOnlyInterruptedShards(objects));
     })
