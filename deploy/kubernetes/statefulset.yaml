@@ -61,6 +61,11 @@ spec:
               value: "dynamo-0=http://dynamo-0.dynamo-peers.$(NAMESPACE).svc:9101,\
                 dynamo-1=http://dynamo-1.dynamo-peers.$(NAMESPACE).svc:9101,\
                 dynamo-2=http://dynamo-2.dynamo-peers.$(NAMESPACE).svc:9101"
+            # Once the cluster stands, store its id from `dynamo admin status`. Pods on empty volumes
+            # then cannot found a second cluster.
+            #   kubectl create configmap dynamo --from-literal=cluster-id=ID
+            - name: DYNAMO_CLUSTER_ID
+              valueFrom: { configMapKeyRef: { name: dynamo, key: cluster-id, optional: true } }
             - { name: DYNAMO_SECRET_FILE, value: /etc/dynamo/secret }
             - { name: DYNAMO_KV_TOKEN_FILE, value: /etc/dynamo/token }
           ports:

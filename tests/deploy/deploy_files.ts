@@ -20,7 +20,10 @@ export interface Launch {
 interface PodVariable {
   readonly name: string;
   readonly value?: string;
-  readonly valueFrom?: { fieldRef: { fieldPath: string } };
+  readonly valueFrom?: {
+    fieldRef?: { fieldPath: string };
+    configMapKeyRef?: { name: string; key: string; optional?: boolean };
+  };
 }
 
 export const deployFile = (name: string): string =>
@@ -68,15 +71,20 @@ export function composeLaunches(shell: Variables): (Launch & { healthcheck: stri
 
 export const statefulSet = () => parse(deployFile("kubernetes/statefulset.yaml"));
 
-export function podLaunch(ordinal: number): Launch {
+/** `configMaps` has the values of the ConfigMaps that exist, as `NAME/KEY`. */
+export function podLaunch(ordinal: number, configMaps: Variables = {}): Launch {
   const { metadata, spec } = statefulSet();
   const [container] = spec.template.spec.containers;
   const pod = `${metadata.name}-${ordinal}`;
   const fields: Variables = { "metadata.name": pod, "metadata.namespace": "shop" };
   const env: Variables = {};
   for (const { name, value, valueFrom } of container.env as PodVariable[]) {
-    env[name] = value?.replaceAll(/\$\((\w+)\)/g, (whole, earlier) => env[earlier] ?? whole) ??
-      fields[valueFrom?.fieldRef.fieldPath ?? ""] ?? assert.fail(name);
+    const entry = valueFrom?.configMapKeyRef;
+    const stored = entry && configMaps[`${entry.name}/${entry.key}`];
+    if (entry?.optional && stored === undefined) continue;
+    env[name] = stored ?? value?.replaceAll(/\$\((\w+)\)/g, (whole, earlier) =>
+      env[earlier] ?? whole) ??
+      fields[valueFrom?.fieldRef?.fieldPath ?? ""] ?? assert.fail(name);
   }
   return inImage(`${pod}.${spec.serviceName}.shop.svc`, container.args, env);
 }

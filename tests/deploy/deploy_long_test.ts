@@ -1,11 +1,14 @@
 /** Tests that the command lines and variables in `deploy/` start a working cluster. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { composeLaunches, podLaunch, statefulSet, unitLaunch } from "./deploy_files.ts";
+import { composeLaunches, podLaunch, statefulSet, unitLaunch, verdictOf } from "./deploy_files.ts";
 import { Machines, SECRET, setUp, TOKEN } from "./machines.ts";
 import { fingerprintOf, outputOf } from "../package/installed_package.ts";
 import { withDirectory } from "../support/live_cluster.ts";
+import { PROJECT } from "../support/sources.ts";
 import { until } from "../support/until.ts";
+
+const GUIDE = Deno.readTextFileSync(join(PROJECT, "docs/operations.md"));
 
 async function runCompose(root: string): Promise<void> {
   const launches = composeLaunches({ DYNAMO_SECRET: SECRET, DYNAMO_KV_TOKEN: TOKEN });
@@ -32,7 +35,8 @@ async function runUnit(root: string): Promise<void> {
 
 async function runPods(root: string): Promise<void> {
   const [container] = statefulSet().spec.template.spec.containers;
-  await using machines = new Machines(root, [0, 1, 2, 3].map(podLaunch));
+  const launches = [0, 1, 2, 3].map((pod) => podLaunch(pod));
+  await using machines = new Machines(root, launches);
   // A pod that waits for its peers must not be restarted, and must get no clients.
   machines.start(1);
   await machines.untilOk(1, container.startupProbe.httpGet.path);
@@ -41,6 +45,15 @@ async function runPods(root: string): Promise<void> {
   machines.start(0);
   machines.start(2);
   await machines.assertServes();
+
+  // From here on, the pods start with the ConfigMap that the guide creates.
+  const status = ["dynamo", "admin", "status", "--json", "--url", "http://127.0.0.1:9101"];
+  const { output } = await verdictOf("env", machines.asOn(0, status));
+  const { clusterId } = JSON.parse(output);
+  const [, name, key] = /create configmap (\S+) --from-literal=(\S+)=ID/.exec(GUIDE);
+  for (const pod of launches.keys()) {
+    launches[pod] = podLaunch(pod, { [`${name}/${key}`]: clusterId });
+  }
 
   machines.start(3);
   await machines.untilOk(3, container.readinessProbe.httpGet.path);
@@ -67,6 +80,14 @@ async function runPods(root: string): Promise<void> {
   );
   assert.equal((await machines.call(3, probe))[0], 200);
   await machines.stop(3);
+  // A pod whose volume is not mounted waits for that cluster.
+  const volume = machines.mapped(1, "/data");
+  await Deno.rename(volume, `${volume}.unmounted`);
+  machines.start(1);
+  await machines.untilLogged(1, `member of the cluster with the id '${clusterId}'`);
+  await machines.stop(1);
+  await Deno.remove(volume, { recursive: true });
+  await Deno.rename(`${volume}.unmounted`, volume);
   machines.start(0);
   await machines.untilOk(0, container.livenessProbe.httpGet.path);
   assert.equal((await machines.call(0, probe))[0], 503);

@@ -81,6 +81,11 @@ export class Machines implements AsyncDisposable {
     assert.equal((await task.ended).code, 0, task.stderr());
   }
 
+  async untilLogged(node: number, text: string): Promise<void> {
+    const task = this.tasks.get(node) ?? assert.fail();
+    await until(`node ${node} logs ${text}`, () => (task.stdout() + task.stderr()).includes(text));
+  }
+
   async call(node: number, path: string, init: RequestInit = {}): Promise<[number, string]> {
     const headers = { authorization: `Bearer ${TOKEN}` };
     const answer = await fetch(this.url(node) + path, { headers, client: this.client, ...init });
