@@ -187,7 +187,7 @@ Deno.test("a refusal no longer counts once its member has stopped", () =>
     n3.useSecrets(WRONG);
     await n3.untilRefusing();
     await n1.close();
-    await n3.untilTaking();
+    await until("n3 has asked again", () => n3.service.contacts.refusals.of("n1") === undefined);
     equal((await n3.put("k")).type.split(":").at(-1), "quorum-not-met");
   }));
 
@@ -206,4 +206,26 @@ Deno.test("only fresh refusals stop a write, and a non-member does not count its
   deepEqual(refused(), [1, 2, 3, 4]);
   node.uptimeMs = 3_000;
   deepEqual(refused(), [2, 3, 4]);
+});
+
+Deno.test("a node keeps asking the members that refuse it, until they answer or are removed", () => {
+  const asked = [];
+  let answer = { kind: "failed", reason: "HTTP 401" };
+  const call = (to, _request, _timeoutMs, done) => {
+    asked.push(to);
+    done(answer);
+  };
+  const node = { uptimeMs: 0, peerIds: ["n1", "n2", "n3"], isMember: true, caller: { call } };
+  const refusals = new Refusals(node);
+  const pollAfter = (ms) => {
+    node.uptimeMs += ms;
+    refusals.poll();
+    return [asked.splice(0).join(), refusals.whyTooFew(3) !== null];
+  };
+  for (const peer of ["n1", "n2"]) refusals.onFailure(peer, "HTTP 401");
+  deepEqual([pollAfter(10_000), pollAfter(250)], [["n1,n2", true], ["", true]]);
+  node.peerIds = ["n2", "n3"];
+  deepEqual(pollAfter(250), ["n2", true]);
+  answer = { kind: "reply" };
+  deepEqual([pollAfter(500), pollAfter(500)], [["n2", false], ["", false]]);
 });
