@@ -5,6 +5,7 @@
  * Deno has an undocumented function for that. If a release lacks it, `listen.ts` pipes the
  * connections to a `Deno.serve` instead, as it does for TLS. That is slower, but behaves the same.
  */
+import { GoAwayRule } from "./go_away.ts";
 import type { Serve } from "./port.ts";
 
 type Fetch = (request: Request) => Promise<Response>;
@@ -22,25 +23,21 @@ interface Internals {
 
 /**
  * Returns a function that serves one connection, or null if this release of Deno cannot do that.
+ * `peerHeader` names a header that only the streams of peers have.
  */
-export function connectionServer(fetch: Fetch, onError: OnError): Serve | null {
+export function connectionServer(fetch: Fetch, onError: OnError, peerHeader: string): Serve | null {
   const { internal } = Deno as { internal?: symbol };
   const internals: Internals | undefined = internal && Reflect.get(Deno, internal);
   const serveOn = internals?.serveHttpOnConnection;
   if (serveOn === undefined) return null;
+  const rule = new GoAwayRule(peerHeader, Deno.version.deno);
   return (connection) => {
-    /** Undefined until the connection's first request. */
-    let isHttp2: boolean | undefined;
-    let mustGo = false;
+    const watch = rule.watch();
     const server = serveOn(
       connection,
       undefined,
       (request) => {
-        if (isHttp2 === undefined) {
-          // Deno does not name the protocol. HTTP/1.1 requires Host, and HTTP/2 has `:authority`.
-          isHttp2 = !request.headers.has("host");
-          if (isHttp2 && mustGo) void close();
-        }
+        if (watch.onRequest(request.headers)) void close();
         return fetch(request);
       },
       onError,
@@ -48,18 +45,7 @@ export function connectionServer(fetch: Fetch, onError: OnError): Serve | null {
     );
     // `finished` and `shutdown` reject if the client breaks the connection, which is no error here.
     const close = (): Promise<void> => server.shutdown().catch(() => {});
-    const goAway = async (): Promise<void> => {
-      mustGo = isShutdownGraceful();
-      if (isHttp2 === true && mustGo) await close();
-    };
+    const goAway = (): Promise<void> => watch.onStop() ? close() : Promise.resolve();
     return { closed: server.finished.catch(() => {}), close, goAway };
   };
-}
-
-/**
- * True if Deno's `shutdown`, which sends GOAWAY, still answers the requests that are running or on
- * their way. Deno 2.9.6 drops their answers, which would make writes indeterminate.
- */
-function isShutdownGraceful(): boolean {
-  return Deno.version.deno.localeCompare("2.9.10", "en", { numeric: true }) >= 0;
 }

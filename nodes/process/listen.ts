@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { LastingServer } from "../http/lasting_server.ts";
 import { CLOSE_MS_MAX, Port } from "../http/port.ts";
 import { connectionServer } from "../http/serve_connection.ts";
+import { ENVELOPE_HEADER } from "../rpc/messages.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
 import { waitAtMost } from "../system/wait_at_most.ts";
 import { StartError } from "./start_error.ts";
@@ -44,7 +45,7 @@ export async function listen(
     onError(error);
     return new Response(null, { status: 500 });
   };
-  const serve = tls === undefined ? connectionServer(fetch, answerError) : null;
+  const serve = tls === undefined ? connectionServer(fetch, answerError, ENVELOPE_HEADER) : null;
   try {
     if (serve === null) return await listenBehindFront(options, port, fetch, answerError);
     const opened = new Port({ hostname: host, port }, serve, (message) => log.warn(message));

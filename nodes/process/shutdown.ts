@@ -7,9 +7,9 @@
  *
  * 1. *Drain.* `/ready` fails, and the node keeps serving until load balancers have noticed. From
  *    here on, each answer asks its client to close the connection, and to use other nodes.
- * 2. *Send away.* The listener closes, and a refused connection is definite. Then connections of
- *    HTTP/2 get GOAWAY, and the requests that were on their way are still served. An earlier GOAWAY
- *    would only make a client connect again, perhaps just as the listener closes.
+ * 2. *Send away.* The listener closes, and a refused connection is definite. Then clients of
+ *    HTTP/2 get GOAWAY (`http/go_away.ts`), and the requests that were on their way are still
+ *    served. An earlier GOAWAY would make a client connect again, perhaps as the listener closes.
  * 3. *Refuse.* New requests get a definite 503, and peers are asked to end their streams.
  * 4. *Finish.* Running requests get their answers, and an upload that takes too long is refused.
  *    Then the replica stops, and the store is closed.
