@@ -7,7 +7,7 @@
  * to the parts, `peer_methods.ts` routes peers' calls, and `disk_handlers.ts` routes disk events.
  */
 import type { Origin } from "./conversations.ts";
-import type { PeerHealth, ReplicaStats } from "./counters.ts";
+import type { ReplicaStats } from "./counters.ts";
 import { onDiskEvent } from "./disk_handlers.ts";
 import type { Due } from "./due.ts";
 import type { Membership } from "./membership/membership.ts";
@@ -15,6 +15,7 @@ import type { MembershipState } from "./membership/membership_state.ts";
 import { NodeContext } from "./node_context.ts";
 import { Parts } from "./parts.ts";
 import { answerPeer } from "./peer_methods.ts";
+import { statsOf } from "./replica_stats.ts";
 import { ReplyDispatch } from "./reply_dispatch.ts";
 import type { TreeKeeper } from "./repair/tree_keeper.ts";
 import { validateRequest } from "./requests/request_options.ts";
@@ -34,7 +35,6 @@ import type { Life } from "./types/life.ts";
 import type { ListRequest } from "./types/listing.ts";
 import type { Random } from "./types/random.ts";
 import type { StoredRecord } from "./types/records.ts";
-import { assert } from "./util/assert.ts";
 import type { Versioning } from "./versions/versions.ts";
 
 /** A timer that is more overdue than this is set again, because the clock may have jumped. */
@@ -298,37 +298,7 @@ export class Replica {
 
   /** Returns statistics for operators and checkers. The cost grows with the number of peers. */
   stats(): ReplicaStats {
-    const { requests, conversations, deadlines, forwards, records, counters } = this.node;
-    const isSound = Object.values(counters).every((count) => count >= 0);
-    assert(isSound, "counters are never negative", counters);
-    return {
-      requestsInFlight: requests.inFlight,
-      conversations: conversations.size,
-      calls: conversations.callsOpen,
-      deadlines: deadlines.size,
-      forwardsKnown: forwards.size,
-      recordsBusy: records.busy,
-      hints: Object.fromEntries(this.hintCounts),
-      peers: this.peerHealth(),
-      antiEntropy: this.parts.antiEntropy.state,
-      crowdedKeys: this.completions.crowdedKeys(),
-      twinKeys: this.completions.twinKeys(),
-      counters: { ...counters },
-    };
-  }
-
-  private peerHealth(): Record<NodeId, PeerHealth> {
-    const { detector, out: { now }, peers } = this.node;
-    return Object.fromEntries(
-      peers.map((node) => {
-        const phi = detector.phi(node, now);
-        const health = {
-          up: this.node.liveness.isUp(node),
-          phi: Number.isFinite(phi) ? phi : null,
-        };
-        return [node, { ...health, cause: health.up ? null : detector.whyDown(node, now) }];
-      }),
-    );
+    return statsOf(this.parts, this.completions);
   }
 
   private start(): void {

@@ -15,7 +15,7 @@ import type { Outbox } from "../outbox.ts";
 import { type Position, positionOf } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
 import type { NodeId } from "../types/ids.ts";
-import type { KeyPlace, StoredRecord } from "../types/records.ts";
+import { isAfter, type KeyPlace, type StoredRecord } from "../types/records.ts";
 import type { Siblings } from "../versions/versions.ts";
 import { LeafCheck } from "./leaf_check.ts";
 import { FAN_OUT, MerkleTree, recordDigest } from "./merkle.ts";
@@ -304,10 +304,4 @@ function toggle(
   const old = recordDigest(key, before);
   const now = recordDigest(key, after);
   return tree.toggle(position, { high: old.high ^ now.high, low: old.low ^ now.low });
-}
-
-function isAfter(place: KeyPlace, cursor: KeyPlace | null): boolean {
-  if (cursor === null) return true;
-  return place.position > cursor.position ||
-    (place.position === cursor.position && place.key > cursor.key);
 }

@@ -53,6 +53,13 @@ export interface KeyPlace {
   readonly position: Position;
 }
 
+/** True if a scan that has read up to `cursor` has yet to reach the place. Null is the start. */
+export function isAfter(place: KeyPlace, cursor: KeyPlace | null): boolean {
+  if (cursor === null) return true;
+  return place.position > cursor.position ||
+    (place.position === cursor.position && place.key > cursor.key);
+}
+
 /**
  * A key, and the digest of the versions that a replica holds of the key. A reply to `range.keys`
  * has the digest of no versions for a record that is damaged, or is sent but not yet stored.
