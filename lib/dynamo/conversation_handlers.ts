@@ -188,11 +188,12 @@ const HANDLERS: {
       handoff.onRead(conversation, conversation.coordinator, record),
     onRecordFailed: ({ handoff }, { coordinator }) => handoff.onReadFailed(coordinator),
   },
-  "reap": background(
-    ({ reaping }, conversation, reply, from) =>
-      reaping.onAnswer(conversation.coordinator.id, from, reply),
-    ({ reaping }, call) => reaping.onFailed(call),
-  ),
+  "reap": {
+    onReply: ({ reaping }, { coordinator }, reply, from) =>
+      reaping.onAnswer(coordinator.id, from, reply),
+    onFailed: ({ reaping }, { coordinator }, { to }) => reaping.onUnanswered(coordinator, to),
+    onTimeout: ({ reaping }, { coordinator }) => reaping.onUnanswered(coordinator),
+  },
   "anti-entropy": background(
     ({ antiEntropy }, conversation, reply) =>
       antiEntropy.onReply(conversation, conversation.coordinator, reply),

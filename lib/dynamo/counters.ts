@@ -1,6 +1,7 @@
 /** Defines a replica's statistics, for `/status`, `/metrics` and the simulator's checkers. */
 import type { DownCause } from "./gossip/down_cause.ts";
-import type { AntiEntropyState } from "./types/admin.ts";
+import type { KeyCounts } from "./records/tally.ts";
+import type { AntiEntropyState, Objection } from "./types/admin.ts";
 
 /** Counts of events since this node's start. */
 export interface Counters {
@@ -79,6 +80,17 @@ export interface ReplicaStats {
   readonly hints: Readonly<Record<string, number>>;
   readonly peers: Readonly<Record<string, PeerHealth>>;
   readonly antiEntropy: AntiEntropyState;
+  /** The keys that this node's anti-entropy exchanges have found to differ since its start. */
+  readonly keysDiffering: number;
+  /** The live and the deleted keys on the disk; null while they are being counted. */
+  readonly keys: KeyCounts | null;
+  /** True if the disk is slow enough that background work yields most of its turns. */
+  readonly isDiskBusy: boolean;
+  readonly reaping: {
+    /** True if this node lets no tombstone go, because a missing disk may still return. */
+    readonly awaitsDisk: boolean;
+    readonly objection: Objection | null;
+  };
   /** Up to 100 keys that had at least `siblingsWarn` siblings after their last change here. */
   readonly crowdedKeys: readonly string[];
   /** Up to 100 keys that had two versions under one dot after their last change here. */

@@ -61,11 +61,17 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
     "storage-failed": ({ handoff }, { id }) => handoff.runs.onScanFailed(id),
   },
   "trees": {
-    "scanned": afterDamageCheck(({ node }, { id, records, next }) => {
+    "scanned": afterDamageCheck(({ node }, page) => {
+      const { id, records, next } = page;
+      if (node.trees.isBuiltBy(id)) node.census.onScanned("trees", page);
       const heard = node.records.asHeard(node.tombstones.visible(records));
       node.trees.onScanned(id, heard, next, node.out);
     }),
     "storage-failed": ({ node }, { id }) => node.trees.onScanFailed(id),
+  },
+  "census": {
+    "scanned": ({ node }, page) => node.census.onScanned(page.id, page),
+    "storage-failed": ({ node }, { id }) => node.census.onScanFailed(id),
   },
   "anti-entropy": {
     "scanned": afterDamageCheck(({ node, antiEntropy }, { id, records, next }) =>

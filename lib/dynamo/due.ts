@@ -12,6 +12,7 @@ export type Due =
       | "recovery"
       | "reap"
       | "era"
+      | "census"
       | "membership";
   }
   /** The replies to a read are late, so the read may ask replicas that it has held back. */

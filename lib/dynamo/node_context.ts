@@ -17,6 +17,7 @@ import { Membership } from "./membership/membership.ts";
 import { Registry } from "./membership/registry.ts";
 import { Removal } from "./membership/removal.ts";
 import { Outbox } from "./outbox.ts";
+import { Census } from "./records/census.ts";
 import { DiskLatency } from "./records/disk_latency.ts";
 import { HintBook } from "./records/hints.ts";
 import { LocalRecords } from "./records/local_records.ts";
@@ -66,6 +67,7 @@ export class NodeContext {
   readonly counters = newCounters();
   readonly actors: Actors;
   readonly calls: Calls;
+  readonly census: Census = new Census(this);
   readonly hedges: Hedges = new Hedges(this);
   readonly liveness: Liveness = new Liveness(this);
   readonly ownership: LocalOwnership = new LocalOwnership(this);

@@ -30,6 +30,7 @@ export type DiskUser =
   | "disk-state"
   | "handoff"
   | "trees"
+  | "census"
   | "anti-entropy"
   | "reaping"
   | "range-receiver"

@@ -91,6 +91,7 @@ export class Replica {
     out.open(now, effects);
     switch (event.kind) {
       case "start":
+        this.node.census.start(event.hasRecords === true);
         this.start();
         break;
       case "client":
@@ -390,6 +391,9 @@ export class Replica {
           break;
         case "era":
           this.parts.reaping.onEra();
+          break;
+        case "census":
+          this.node.census.resume();
           break;
         case "recovery":
           this.parts.recoveryDriver.onTick();

@@ -8,6 +8,7 @@ import { assert } from "./util/assert.ts";
 
 export function statsOf(parts: Parts, completions: StorageCompletions): ReplicaStats {
   const { requests, conversations, deadlines, forwards, records, hints, counters } = parts.node;
+  const { census, disk, recovery, out: { now } } = parts.node;
   const isSound = Object.values(counters).every((count) => count >= 0);
   assert(isSound, "counters are never negative", counters);
   return {
@@ -20,6 +21,10 @@ export function statsOf(parts: Parts, completions: StorageCompletions): ReplicaS
     hints: Object.fromEntries(hints.targets().map((node) => [node, hints.countFor(node)])),
     peers: peerHealth(parts.node),
     antiEntropy: parts.antiEntropy.state,
+    keysDiffering: parts.antiEntropy.keysDiffering,
+    keys: census.counts,
+    isDiskBusy: disk.isBusy(now),
+    reaping: { awaitsDisk: recovery.holdsErasBack(now), objection: parts.reaping.objection },
     crowdedKeys: completions.crowdedKeys(),
     twinKeys: completions.twinKeys(),
     counters: { ...counters },

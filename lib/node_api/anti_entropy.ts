@@ -1,7 +1,7 @@
 /** The schemas of the requests and answers of `/anti-entropy`. */
 import * as z from "zod";
 import { utf8Length } from "../dynamo/requests/request_options.ts";
-import type { AntiEntropyState, ExchangeReport } from "../dynamo/types/admin.ts";
+import type { AntiEntropyState, ExchangeReport, LastExchange } from "../dynamo/types/admin.ts";
 import { KEY_BYTES_MAX } from "../dynamo/types/config.ts";
 import {
   type FieldsOf,
@@ -41,12 +41,31 @@ export const Exchange = z.object(
   } satisfies FieldsOf<ExchangeReport>,
 );
 
+const lastExchange = z.object(
+  {
+    ...Exchange.shape,
+    succeededAt: number(
+      "When a comparison of all shared ranges last ended without a failed key, in µs since 1970; " +
+        "null if none has since the node's start",
+    ).nullable(),
+    failure: text(
+      "What broke this comparison off: the code of the peer's refusal, `no-answer`, `ring-moved` " +
+        "or `own-disk`; null if it completed",
+    ).nullable(),
+  } satisfies FieldsOf<LastExchange>,
+);
+
 export const antiEntropyState = z.object(
   {
     paused: flag(),
     ready: flag("Whether the trees have been built"),
     underWay: nodeId.nullable().describe("The peer of the comparison in progress"),
-    last: map(Exchange, "The last comparison with each peer"),
+    last: map(lastExchange, "The last comparison with each peer"),
+    scrubbedAt: number(
+      "When the scrub last finished a pass over the node's ranges, in µs since 1970; null if it " +
+        "has not since the node's start",
+    ).nullable(),
+    hasScrubFailed: flag("Whether the scrub has failed to read a range since then"),
   } satisfies FieldsOf<AntiEntropyState>,
 );
 

@@ -9,7 +9,7 @@
  */
 import { MerkleTree, NOTHING, recordDigest } from "../dynamo/repair/merkle.ts";
 import { positionOf } from "../dynamo/ring/position.ts";
-import { pastOf, type Siblings, type Version } from "../dynamo/versions/versions.ts";
+import { pastOf, type Siblings, valuesOf, type Version } from "../dynamo/versions/versions.ts";
 import { isLostWithRecord } from "./world/disk_damage.ts";
 import type { Machine } from "./world/machine.ts";
 import { runningOf } from "./world/running.ts";
@@ -122,6 +122,28 @@ export function wrongTrees(
       trees.tree(ring.grid, range)?.root() !== (right.get(range)?.root() ?? NOTHING)
     )
       .map((range) => ({ node: id, range }));
+  });
+}
+
+/**
+ * Describes each node whose count of live and deleted keys does not match its disk. A node that is
+ * counting is left out, and so is one with an unreadable record or a change under way.
+ */
+export function wrongCounts({ machines }: World): string[] {
+  return runningOf(machines).flatMap(({ id, disk, replica }) => {
+    const { keys, recordsBusy } = replica.stats();
+    if (keys === null || recordsBusy > 0 || disk.hasDamage) return [];
+    const records = [...disk.keys()].map((key) => disk.peek(key)?.siblings ?? []);
+    const live = records.filter((siblings) => valuesOf(siblings).length > 0);
+    const deletes = records.filter((siblings) =>
+      siblings.length > 0 && valuesOf(siblings).length === 0
+    )
+      .map((siblings) => Math.max(...siblings.map(({ stampUs }) => stampUs)));
+    const oldest = deletes.reduce((a, b) => Math.min(a, b), Infinity);
+    const oldestDeleteAt = deletes.length === 0 ? null : Math.ceil(oldest / 1e6) * 1e6;
+    const counted = JSON.stringify(keys);
+    const right = JSON.stringify({ live: live.length, deleted: deletes.length, oldestDeleteAt });
+    return counted === right ? [] : [`${id} has counted ${counted}, but its disk has ${right}`];
   });
 }
 

@@ -29,6 +29,7 @@ import {
   orphanedReplicas,
   rangesCut,
   tombstonesLeft,
+  wrongCounts,
   wrongTrees,
 } from "./healing.ts";
 import { type SometimesCounts, sometimesOf } from "./report/sometimes.ts";
@@ -324,6 +325,9 @@ export class Run {
       rangesCut: isOver ? rangesCut(simulation) : 0,
       get wrongTrees() {
         return hasTrees ? wrongTrees(simulation, (id) => hasTimeFor(treesMs, scenario, id)) : [];
+      },
+      get wrongCounts() {
+        return isOver ? wrongCounts(simulation) : [];
       },
       get formerMembers() {
         return isOver && !wasClockSetBack(scenario) ? members.flatMap(formerMembersIn) : [];

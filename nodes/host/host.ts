@@ -127,8 +127,8 @@ export class Host {
   }
 
   /** Starts the replica. Call this once, before any request. */
-  start(): void {
-    this.deliver({ kind: "start" });
+  start(hasRecords: boolean): void {
+    this.deliver({ kind: "start", ...hasRecords && { hasRecords } });
   }
 
   /** Delivers a client's request; `answer` is called once. */

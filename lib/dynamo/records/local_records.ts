@@ -101,6 +101,13 @@ export class LocalRecords {
     });
   }
 
+  /** Returns each key that is being stored, with the siblings that its record had, if known. */
+  *beingStored(): Iterable<readonly [key: string, before: Siblings]> {
+    for (const { key, phase, before } of this.works.values()) {
+      if (phase === "storing" && before !== null) yield [key, before];
+    }
+  }
+
   /**
    * The number of accepted hints that are not on the disk yet. A hint either waits for its key's
    * record, or is in a disk write. A buffered hint is acknowledged before that write ends.
@@ -189,6 +196,9 @@ export class LocalRecords {
     const work = this.workOf.take(id);
     if (work === undefined) return [];
     assert(work.record === work.stored, "what is stored is what was applied", work.key);
+    // A store that has failed may still reach the disk, but not after a later one has succeeded.
+    if (work.before === null || this.storeFailure === "other") this.owner.census.onUnknownChange();
+    else this.owner.census.onCommitted(work.key, work.before, work.record.siblings);
     this.storeFailure = null;
     if (work.hints !== null) this.owner.hints.settleChange(work.hints, true);
     if (work.before === null) this.owner.tombstones.onUnknownChange(work.key);
@@ -361,6 +371,7 @@ export class LocalRecords {
     this.end(work);
     if (sent.length > 0) this.owner.actors.onSentLost();
     this.storeFailure = isFull ? "full" : "other";
+    if (!isFull) this.owner.census.onUnknownChange();
     this.owner.tombstones.onUnknownChange(key);
     if (work.phase === "probing" && needsProbe(work, "other")) {
       return refusals(work, refusal("storage-failed", `Cannot store '${key}': ${reason}`));

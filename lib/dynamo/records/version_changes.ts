@@ -18,6 +18,7 @@ import {
   sameSiblings,
   type Versioning,
 } from "../versions/versions.ts";
+import type { Census } from "./census.ts";
 import type { DiskLatency } from "./disk_latency.ts";
 import { FormerActors } from "./former_actors.ts";
 import { type HintBook, hintOf, hintsBeyond, withHint } from "./hints.ts";
@@ -44,6 +45,7 @@ export interface RecordOwner {
   readonly disk: DiskLatency;
   /** Watches keys being reaped. It is told of each disk write, and knows dropped tombstones. */
   readonly tombstones: TombstoneWatch;
+  readonly census: Census;
 }
 
 export class VersionChanges {

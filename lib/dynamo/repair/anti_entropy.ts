@@ -10,7 +10,7 @@
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
-import type { AntiEntropyState, ExchangeReport } from "../types/admin.ts";
+import type { AntiEntropyState, LastExchange } from "../types/admin.ts";
 import { refusal } from "../types/errors.ts";
 import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply, PeerRequest, RequestOf } from "../types/peer_messages.ts";
@@ -36,7 +36,9 @@ export class AntiEntropy {
   readonly orders: ExchangeOrders;
   readonly repairs: KeyRepairs;
   /** For each peer, the report of the last exchange that this node ran with that peer. */
-  private readonly last = new Map<NodeId, ExchangeReport>();
+  private readonly last = new Map<NodeId, LastExchange>();
+  /** The number of keys that this node's exchanges have found to differ since its start. */
+  keysDiffering = 0;
 
   constructor(private readonly node: NodeContext) {
     this.scans = new LeafScans(node);
@@ -56,6 +58,8 @@ export class AntiEntropy {
       ready: trees.ready,
       underWay,
       last: Object.fromEntries(this.last),
+      scrubbedAt: trees.scrubbedAt,
+      hasScrubFailed: trees.hasScrubFailed,
     };
   }
 
@@ -102,7 +106,8 @@ export class AntiEntropy {
     if (only === null) this.turns.onBegun(peer);
     const { grid } = node.ring;
     const ranges = this.turns.shared(peer, only);
-    const exchange = new Exchange(node.out.nextId(), peer, grid, node.out.now, ranges.length);
+    const { out } = node;
+    const exchange = new Exchange(out.nextId(), peer, grid, out.now, ranges.length, only === null);
     this.exchange = exchange.id;
     const conversation = node.conversations.add(exchange, { kind: "self" });
     node.counters.treesCompared += ranges.length;
@@ -171,7 +176,7 @@ export class AntiEntropy {
         break;
       }
       default:
-        this.end(exchange);
+        this.end(exchange, reply.status === "error" ? reply.error.code : reply.status);
         return;
     }
     this.proceed(conversation, exchange);
@@ -179,7 +184,7 @@ export class AntiEntropy {
 
   /** Ends the exchange after a call to the peer has failed or timed out. */
   onFailed(exchange: Exchange): void {
-    this.end(exchange);
+    this.end(exchange, "no-answer");
   }
 
   private advance(conversation: Conversation, exchange: Exchange): void {
@@ -207,8 +212,7 @@ export class AntiEntropy {
 
   /** Ends an exchange that has gone through all its ranges, even if some repairs have failed. */
   private onEqual(exchange: Exchange): void {
-    exchange.isCompleted = true;
-    this.end(exchange);
+    this.end(exchange, null);
     if (exchange.keysFailed === 0) this.visitReturned();
   }
 
@@ -222,19 +226,22 @@ export class AntiEntropy {
     if (peer !== undefined) this.begin(peer);
   }
 
-  private end(exchange: Exchange): void {
+  private end(exchange: Exchange, failure: string | null): void {
     const { node } = this;
     node.conversations.end(exchange.id);
     if (this.exchange === exchange.id) this.exchange = null;
     const { peer, rangesCompared: ranges, rangesDiffering, keysRepaired, keysFailed } = exchange;
-    const { startedAt, isCompleted: completed } = exchange;
+    const { startedAt } = exchange;
+    const completed = failure === null;
     const tookUs = node.out.now - startedAt;
     node.out.emit({ type: "anti-entropy", peer, ranges, rangesDiffering, keysRepaired, tookUs });
     if (completed) node.counters.exchanges++;
     else node.counters.exchangesFailed++;
     const figures = { ranges, rangesDiffering, keysRepaired, keysFailed };
     const report = { peer, startedAt, tookUs, ...figures, completed };
-    if (node.membership.isActive(peer)) this.last.set(peer, report);
+    const hasSucceeded = completed && keysFailed === 0 && exchange.isFull;
+    const succeededAt = hasSucceeded ? node.out.now : this.last.get(peer)?.succeededAt ?? null;
+    if (node.membership.isActive(peer)) this.last.set(peer, { ...report, succeededAt, failure });
     this.orders.onOver(exchange.id, report);
   }
 
@@ -249,7 +256,7 @@ export class AntiEntropy {
     if (exchange.listing !== null) return;
     const { node } = this;
     if (!node.trees.isFor(exchange.grid)) {
-      this.end(exchange);
+      this.end(exchange, "ring-moved");
       return;
     }
     const fruitless = exchange.takeFruitless();
@@ -259,6 +266,7 @@ export class AntiEntropy {
       if (exchange.repairing > 0 && !node.conversations.hasRoom) break;
       const next = exchange.toRepair.shift();
       if (next === undefined) break;
+      this.keysDiffering++;
       if (this.repairs.isLeftToOthers(exchange, next)) continue;
       exchange.repairing++;
       this.repairs.begin(exchange, next);
@@ -380,6 +388,6 @@ export class AntiEntropy {
       return;
     }
     const exchange = this.node.conversations.find(asker.exchange, Exchange)?.coordinator;
-    if (exchange !== undefined) this.end(exchange);
+    if (exchange !== undefined) this.end(exchange, "own-disk");
   }
 }

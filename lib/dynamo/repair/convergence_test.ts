@@ -78,7 +78,9 @@ function reportOf(cluster: ReplicaCluster): ExchangeReport {
   assert.equal(report.peer, PEER);
   const { conversations, antiEntropy } = own.replica.stats();
   assert.deepEqual([conversations, antiEntropy.underWay], [0, null], "nothing is left open");
-  assert.deepEqual(antiEntropy.last, { [PEER]: report });
+  const { succeededAt, failure } = antiEntropy.last[PEER] ?? {};
+  assert.deepEqual(antiEntropy.last, { [PEER]: { ...report, succeededAt, failure } });
+  assert.equal(failure === null, report.completed, "an exchange that breaks off says why");
   return report;
 }
 

@@ -99,9 +99,6 @@ export class Exchange {
   /** True if keys that may have large records were queued since the last `scatter`. */
   private hasListedLarge = false;
 
-  /** True if the exchange has gone through all its ranges, even if some repairs have failed. */
-  isCompleted = false;
-
   constructor(
     readonly id: number,
     readonly peer: NodeId,
@@ -109,6 +106,8 @@ export class Exchange {
     readonly grid: string,
     readonly startedAt: Micros,
     readonly rangesCompared: number,
+    /** True if the exchange covers all ranges that the two nodes share. */
+    readonly isFull: boolean = true,
   ) {}
 
   get currentRange(): number {

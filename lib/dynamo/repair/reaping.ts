@@ -32,6 +32,7 @@
  */
 import type { NodeContext } from "../node_context.ts";
 import { isDeleted } from "../records/stored_state.ts";
+import type { Objection } from "../types/admin.ts";
 import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
@@ -105,6 +106,8 @@ export class Reaping {
    * have a new member, which has confirmed nothing and could fall two eras behind.
    */
   private reached = { era: 0, plan: "" };
+  /** The latest objection to a round that this node has led; null if there has been none. */
+  objection: Objection | null = null;
 
   constructor(private readonly node: NodeContext) {
     this.answers = new ReapAnswers(node);
@@ -302,6 +305,7 @@ export class Reaping {
     const call = this.node.conversations.find(id, ReapCall)?.coordinator;
     if (call === undefined) return;
     if (reply.status === "error") {
+      this.noteObjection(from, reply.error.code);
       this.onFailed(call);
       return;
     }
@@ -317,13 +321,23 @@ export class Reaping {
     else if (call.step === "mark") this.onMarked(call);
   }
 
+  /** Ends a step of reaping after the call to `member` has failed, or the step has timed out. */
+  onUnanswered(call: ReapCall, member: NodeId | undefined = [...call.waiting][0]): void {
+    if (member !== undefined) this.noteObjection(member, "no-answer");
+    this.onFailed(call);
+  }
+
+  private noteObjection(member: NodeId, kind: string): void {
+    this.objection = { member, kind, at: this.node.out.now };
+  }
+
   /**
    * Ends a step of reaping after a call has failed or timed out, or the members or their tokens
    * have changed. After a failed ask or drop, a later pass over the disk finds the tombstones that
    * this node still has. After a failed mark, the rounds keep waiting, unless `onRing` has
    * abandoned them.
    */
-  onFailed(call: ReapCall): void {
+  private onFailed(call: ReapCall): void {
     this.node.conversations.end(call.id);
     for (const key of call.keys.keys()) this.underWay.delete(key);
   }
@@ -337,6 +351,7 @@ export class Reaping {
       const [name, refused] = reply.rounds[0] ?? ["", [...keys.keys()]];
       names.set(member, name);
       era = Math.max(era, reply.era);
+      if (refused.length > 0) this.noteObjection(member, "keys");
       for (const key of refused) if (left.delete(key)) this.underWay.delete(key);
     }
     if (left.size > 0) this.wait({ keys: left, plan, era, names });

@@ -14,7 +14,7 @@
 import type { Outbox } from "../outbox.ts";
 import { type Position, positionOf } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
-import type { NodeId } from "../types/ids.ts";
+import type { Micros, NodeId } from "../types/ids.ts";
 import { isAfter, type KeyPlace, type StoredRecord } from "../types/records.ts";
 import type { Siblings } from "../versions/versions.ts";
 import { LeafCheck } from "./leaf_check.ts";
@@ -49,6 +49,14 @@ export class TreeKeeper {
   private checking: LeafCheck | null = null;
   /** The range whose scrub began last; -1 before the first scrub. */
   private scrubbed = -1;
+  /** True if the scrub's turn has come while a leaf was being reread. */
+  private isScrubWaiting = false;
+  /** False if the scrub's present pass over the owned ranges has failed to read one of them. */
+  private isPassWhole = true;
+  /** When the scrub last ended a pass in which it read every owned range; null if it never has. */
+  scrubbedAt: Micros | null = null;
+  /** True if the scrub has failed to read a range since `scrubbedAt`. */
+  hasScrubFailed = false;
 
   /** The latest ring, if its range boundaries need a rebuild that has not begun; else null. */
   private nextRing: Ring | null = null;
@@ -94,7 +102,8 @@ export class TreeKeeper {
 
   /** Discards all state and builds new trees, because the old range numbers no longer apply. */
   private replant(ring: Ring, out: Outbox): void {
-    Object.assign(this, new TreeKeeper(ring, this.self, this.page, this.fanOut));
+    const { self, page, fanOut, scrubbedAt } = this;
+    Object.assign(this, new TreeKeeper(ring, self, page, fanOut), { scrubbedAt });
     this.start(out);
   }
 
@@ -109,6 +118,11 @@ export class TreeKeeper {
    */
   get isSure(): boolean {
     return this.ready && this.dirty.size === 0 && this.checking?.isWhole !== false;
+  }
+
+  /** True if the disk scan with this id reads the next page from which the trees are built. */
+  isBuiltBy(scan: number): boolean {
+    return scan === this.scan;
   }
 
   /** The id of the disk scan that is rereading a range or a dirty leaf; null if there is none. */
@@ -202,6 +216,10 @@ export class TreeKeeper {
     if (id === this.checking?.scan) {
       const { range, first, isWhole } = this.checking;
       if (!isWhole) this.markDirty(range, [first]);
+      else if (!this.unread.has(range)) {
+        this.isPassWhole = false;
+        this.hasScrubFailed = true;
+      }
       this.checking = null;
     }
     if (id === this.scan) this.scan = null;
@@ -220,19 +238,24 @@ export class TreeKeeper {
   /**
    * Begins to reread the next owned range from the disk, whether or not a leaf is dirty. Returns
    * false if the trees are not ready, another check is running, or this node owns no range.
+   *
+   * If only a leaf is being reread, the scrub begins after that leaf. Each reaped tombstone makes a
+   * leaf dirty, so under steady deletes the scrub might never find the trees idle.
    */
   scrub(out: Outbox): boolean {
+    this.isScrubWaiting = this.checking?.isWhole === false;
     if (!this.ready || this.checking !== null) return false;
     const { ranges } = this;
     const next = ranges.find((range) => range > this.scrubbed) ?? ranges[0];
     if (next === undefined) return false;
+    if (next === ranges[0]) this.isPassWhole = true;
     this.scrubbed = next;
     this.checkWhole(next, out);
     return true;
   }
 
   private reread(out: Outbox): void {
-    if (this.checking !== null) return;
+    if (this.checking !== null || (this.isScrubWaiting && this.scrub(out))) return;
     const [unread] = this.unread;
     if (unread !== undefined) this.checkWhole(unread, out);
     // A leaf of a range that is no longer owned is not reread, so the loop tries the next leaf.
@@ -276,6 +299,10 @@ export class TreeKeeper {
     const wrong = check.settle(tree);
     const isScrub = check.isWhole && !this.unread.delete(range);
     if (isScrub && wrong > 0) out.emit({ type: "scrub", range, wrong });
+    if (isScrub && this.isPassWhole && range === this.ranges.at(-1)) {
+      this.scrubbedAt = out.now;
+      this.hasScrubFailed = false;
+    }
     this.reread(out);
   }
 

@@ -314,3 +314,31 @@ Deno.test("trees: what is dirty in a range that has gone is not read any more", 
 Deno.test("trees: a node that owns nothing has nothing to scrub", () => {
   assert.equal(built("n4").keeper.scrub(new Outbox()), false);
 });
+
+Deno.test("trees: a turn of the scrub that finds a leaf being reread goes before the next leaf", () => {
+  const disk = built("n1");
+  const { keeper } = disk;
+  keeper.markDirty(keeper.ranges[1] as number, [1, 2, 3]);
+  keeper.resume(disk.out);
+  keeper.scrub(disk.out);
+  disk.answerScans();
+  assert.equal(disk.scanned.length, 4);
+  assert.equal(disk.scanned[1], before.range(keeper.ranges[0] as number).start);
+});
+
+Deno.test("trees: a pass of the scrub counts only if it has read every range", () => {
+  const disk = built("n1");
+  const { keeper } = disk;
+  const pass = (failing = -1) => {
+    for (const i of keeper.ranges.keys()) {
+      assert.equal(keeper.scrubbedAt, null);
+      keeper.scrub(disk.out);
+      if (i === failing) disk.failScans();
+      else disk.answerScans();
+    }
+  };
+  pass(1);
+  assert.deepEqual([keeper.scrubbedAt, keeper.hasScrubFailed], [null, true]);
+  pass();
+  assert.deepEqual([keeper.scrubbedAt, keeper.hasScrubFailed], [0, false]);
+});

@@ -72,6 +72,20 @@ export interface ExchangeReport {
   readonly completed: boolean;
 }
 
+/** The last exchange with a peer, and the last one that has succeeded. */
+export interface LastExchange extends ExchangeReport {
+  /**
+   * When an exchange over all shared ranges last ended complete and without a failed key; null if
+   * none has since this node's start.
+   */
+  readonly succeededAt: Micros | null;
+  /**
+   * What broke the exchange off: the code of the peer's refusal, `no-answer`, `ring-moved` or
+   * `own-disk`. Null if the exchange completed.
+   */
+  readonly failure: string | null;
+}
+
 export interface AntiEntropyState {
   readonly paused: boolean;
   /**
@@ -82,7 +96,19 @@ export interface AntiEntropyState {
   /** The peer of the exchange that this node is running; null if there is none. */
   readonly underWay: NodeId | null;
   /** For each peer, the report of the last completed or failed exchange that this node began. */
-  readonly last: Readonly<Record<NodeId, ExchangeReport>>;
+  readonly last: Readonly<Record<NodeId, LastExchange>>;
+  /** When the scrub last ended a pass over all owned ranges; null if it has not since the start. */
+  readonly scrubbedAt: Micros | null;
+  /** True if the scrub has failed to read a range since it last ended such a pass. */
+  readonly hasScrubFailed: boolean;
+}
+
+/** A member's answer, or its silence, that has kept tombstones from being reaped. */
+export interface Objection {
+  readonly member: NodeId;
+  /** The code of the member's refusal, `no-answer`, or `keys` if it has refused single keys. */
+  readonly kind: string;
+  readonly at: Micros;
 }
 
 export type AdminReply =

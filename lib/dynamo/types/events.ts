@@ -28,8 +28,11 @@ export type Reply = ClientReply | ListReply | PeerReply | AdminReply;
 // Events and effects ------------------------------------------------------------------------------
 
 export type Event =
-  /** The node has started. `start` is the first event of every boot. */
-  | { readonly kind: "start" }
+  /**
+   * The node has started. `start` is the first event of every boot. `hasRecords` says that the disk
+   * has at least one record.
+   */
+  | { readonly kind: "start"; readonly hasRecords?: true }
   | { readonly kind: "client"; readonly id: number; readonly request: ClientRequest | ListRequest }
   | {
     readonly kind: "peer";

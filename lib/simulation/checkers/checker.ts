@@ -68,6 +68,8 @@ export interface Evidence {
   readonly rangesCut?: number;
   /** The ranges whose Merkle tree on a node does not match that node's disk at the end. */
   readonly wrongTrees?: readonly { readonly node: string; readonly range: number }[];
+  /** Describes each node whose count of keys does not match its disk at the end. */
+  readonly wrongCounts?: readonly string[];
   /**
    * The entries that nodes still keep in memory, at the end, for nodes that are no longer members.
    */

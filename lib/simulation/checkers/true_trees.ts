@@ -5,17 +5,20 @@
  *
  * Ranges with an unreadable record are skipped, and so are nodes that have not had the time to read
  * their dirty leaves again: see `wrongTrees`.
+ *
+ * Each node's count of its live and deleted keys must match its disk too.
  */
 import { always, type Checker } from "./checker.ts";
 
 export const trueTrees: Checker = {
   name: "true-trees",
-  about: "each Merkle tree says what its node's disk has",
+  about: "each Merkle tree and count of keys says what its node's disk has",
   asserted: always,
-  check({ wrongTrees = [], stats }) {
+  check({ wrongTrees = [], wrongCounts = [], stats }) {
     const findings = wrongTrees.map(({ node, range }) => ({
       message: `the tree of range ${range} on ${node} does not say what its disk has`,
     }));
+    findings.push(...wrongCounts.map((message) => ({ message })));
     return { examined: stats.length, findings };
   },
 };

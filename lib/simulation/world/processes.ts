@@ -179,7 +179,9 @@ export class Processes {
       const { pastMax } = world.knobs;
       world.driver.witness?.expiries?.onScanned(this.momentOf(machine), event.records, pastMax);
     }
-    this.step(machine, event);
+    // A scenario's stored keys are put on the disks after the starts have been scheduled.
+    const hasRecords = event.kind === "start" && machine.disk.size > 0;
+    this.step(machine, hasRecords ? { kind: "start", hasRecords } : event);
     // The peak is measured after the step, so that a hint that was refused at once is not counted.
     if (isHandoff) machine.handoffsPeak = Math.max(machine.handoffsPeak, machine.handoffs.size);
   }
