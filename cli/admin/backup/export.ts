@@ -3,7 +3,7 @@ import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { type Interval, isWithin } from "../../../lib/dynamo/ring/ownership.ts";
 import { versioning } from "../../../lib/dynamo/versions/versions.ts";
 import type { NodeStatus, Shape } from "../../../lib/node_api/routes.ts";
-import { formatShare, plural } from "../../../lib/text/format.ts";
+import { formatCount, formatShare, plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
@@ -193,9 +193,14 @@ export async function writeExport(source: Source, { out, json }: ExportFlags): P
     await write(text.end(finished.gaps));
     return finished;
   }, keepEarlier);
+  const { deletedKeys } = text;
+  const liveKeys = text.keys - deletedKeys;
+  const apart = deletedKeys === 0
+    ? ""
+    : `: ${formatCount(liveKeys)} live and ${formatCount(deletedKeys)} deleted`;
   const result = json
-    ? JSON.stringify({ keys: text.keys, ...gaps, kept: earlier.kept })
-    : `Exported ${plural(text.keys, "key")}${out === "-" ? "" : ` to ${out}`}.`;
+    ? JSON.stringify({ keys: text.keys, ...gaps, kept: earlier.kept, liveKeys, deletedKeys })
+    : `Exported ${plural(text.keys, "key")}${out === "-" ? "" : ` to ${out}`}${apart}.`;
   // Messages are never printed to a stream that carries the exported data. The gaps are not lost
   // even then: the export's last line lists them, and an import warns of them again.
   const all = [...warnings, ...gapWarnings(gaps), ...earlier.warnings];

@@ -51,6 +51,7 @@ interface Case {
   readonly claimed?: boolean;
   readonly flags?: Omit<ExportFlags, "out">;
   readonly hasSecret?: boolean;
+  readonly records?: readonly object[];
   /** The records that n1 cannot read. */
   readonly damaged?: readonly { position: string; key: string }[];
   /** The parts of the ring that are complete on n1. By default, the whole ring is. */
@@ -64,7 +65,11 @@ async function exported(out: string, given: Case = {}) {
   const { ids = ["n1"], ready = true, claimed = false, hasSecret = true } = given;
   const { damaged = [], complete } = given;
   // The reader waits a while for a gap to close, and only answers advance the scripted clock.
-  const page = { records: [record("1")], damaged, ...complete && { complete, ms: 300 } };
+  const page = {
+    records: given.records ?? [record("1")],
+    damaged,
+    ...complete && { complete, ms: 300 },
+  };
   using members = new ScriptedMembers(({ id }) => id === "n1" ? page : { failure: DOWN });
   const status = {
     id: "n1",
@@ -124,7 +129,10 @@ Deno.test("export: standard output has only the data, and a file leaves it to th
   deepEqual(line, { key: "1", siblings: record("1").siblings });
   deepEqual([end.end, end.keys, end.unreachable, rest], [true, 1, [], []]);
   equal(stderr, "Exported 1 key.\n");
-  equal((await exported("-", { flags: { json: true } })).stderr, '{"keys":1,"unreachable":[]}\n');
+  equal(
+    (await exported("-", { flags: { json: true } })).stderr,
+    '{"keys":1,"unreachable":[],"liveKeys":1,"deletedKeys":0}\n',
+  );
   await withDirectory(async (directory) => {
     const out = `${directory}/file`;
     deepEqual(await exported(out), { stdout: `Exported 1 key to ${out}.\n`, stderr: "" });
@@ -417,4 +425,15 @@ Deno.test("import: a stream that is no export is refused before much of it is re
     await rejects(Array.fromAsync(new ExportReader("f").records(input.chunks())), /not an export/);
     ok(bytes < 200_000, `${bytes} bytes were read`);
   }
+});
+
+Deno.test("export: its last message counts deleted keys apart, and a key with a value as live", async () => {
+  const [value] = record("1").siblings;
+  const tombstone = { ...value, dot: ["other", 1], value: null };
+  const records = [
+    { ...record("1"), siblings: [tombstone] },
+    { ...record("2"), siblings: [tombstone] },
+    { ...record("3"), siblings: [value, tombstone] },
+  ];
+  equal((await exported("-", { records })).stderr, "Exported 3 keys: 1 live and 2 deleted.\n");
 });

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { z } from "zod";
 import { jsonLine } from "../../../lib/text/json_text.ts";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
-import { VERSION_MODES } from "../../../lib/dynamo/versions/versions.ts";
+import { valuesOf, VERSION_MODES } from "../../../lib/dynamo/versions/versions.ts";
 import { plural } from "../../../lib/text/format.ts";
 import { type KeyVersions, validateKeyVersions } from "../../../nodes/backup/messages.ts";
 import { isObject } from "../../../nodes/codec/guards.ts";
@@ -75,6 +75,8 @@ export type End = z.infer<typeof END>;
  */
 export class ExportText {
   keys = 0;
+  /** How many of the keys have only tombstones. */
+  deletedKeys = 0;
   private readonly hash = createHash("sha256");
 
   head(head: Head): string {
@@ -83,6 +85,7 @@ export class ExportText {
 
   records(records: readonly KeyVersions[]): string {
     this.keys += records.length;
+    this.deletedKeys += records.filter(({ siblings }) => valuesOf(siblings).length === 0).length;
     return this.lines(records.map(({ key, siblings }) => ({ key, siblings })));
   }
 
