@@ -45,6 +45,8 @@ export type ClusterAct = typeof CLUSTER_ACTS[number];
 type ShownField =
   | "uptimeMs"
   | "keys"
+  | "liveKeys"
+  | "deletedKeys"
   | "bytesOnDisk"
   | "requests"
   | "memory"
@@ -53,8 +55,7 @@ type ShownField =
   | "warnings";
 
 /** The part of a node's `GET /status` that the pages show. */
-export interface NodeStatus
-  extends Omit<MemberReport, "hints" | "peers" | "warnings">, Pick<StatusAnswer, ShownField> {
+export interface NodeStatus extends Omit<MemberReport, ShownField>, Pick<StatusAnswer, ShownField> {
   readonly repairs: RepairView;
   /**
    * The client requests a second since the node's previous status. It is 0 in the first status, and

@@ -57,6 +57,7 @@ export const LONGEST: readonly string[] = [
   "tests/released/upgrade_long_test.ts",
   "tests/docs/commands_long_test.ts",
   "tests/course/lessons_page_long_test.ts",
+  "tests/operations/prometheus_overdue_long_test.ts",
   "cli/choose_verify_long_test.ts",
   "tests/recovery/recovery_long_test.ts",
   "tests/recovery/advice_long_test.ts",

@@ -18,6 +18,7 @@ import {
 import { lastRestoreOf, restoreField, restoreLines } from "./last_restore.ts";
 import { type AdminWarning, lagWarnings } from "./member_warnings.ts";
 import { report, table } from "./output.ts";
+import { upkeepLines } from "./upkeep_table.ts";
 
 type State = "up" | "leaving" | "recovering" | "not-ready" | "down";
 
@@ -36,6 +37,10 @@ interface Row {
    */
   readonly share: number;
   readonly keys: number | null;
+  /** Also null while the member is counting its keys, or if its release does not count them. */
+  readonly liveKeys: number | null;
+  readonly deletedKeys: number | null;
+  readonly upkeep: NodeStatus["upkeep"] | null;
   readonly hints: number | null;
   readonly bytesOnDisk: number | null;
   readonly warnings: readonly string[];
@@ -77,6 +82,7 @@ export async function status(access: Access, flags: { readonly strict?: true }):
     (clusterId === null ? "" : `, id ${clusterId}`),
     "",
     ...tableOf(nodes),
+    ...upkeepLines(cluster.reached.map(({ status }) => status)),
     ...notes.length > 0 ? ["", ...notes] : [],
     ...findingLines(findings),
   ]);
@@ -113,8 +119,9 @@ export async function examine(access: Access, found: Members): Promise<Examinati
       return { ...known, ...await stateOf(access, member, cluster, transfers.get(id), lag) };
     }
     const unknown = { version: null, kvAccess: null, keys: null, hints: null, bytesOnDisk: null };
+    const uncounted = { liveKeys: null, deletedKeys: null, upkeep: null };
     const warned = warningFields([{ code: "down", text: member.failure.message }]);
-    return { ...known, state: "down", ...unknown, ...warned };
+    return { ...known, state: "down", ...unknown, ...uncounted, ...warned };
   }));
   const reports = await Promise.all(nodes.map(async ({ id, url, warnings, warningCodes }) => {
     const own = cluster.reached.find((member) => member.id === id)?.status;
@@ -193,6 +200,7 @@ async function stateOf(
 ): Promise<Omit<Row, "id" | "url" | "share">> {
   // Only nodes of release 0.1.0 do not report their version.
   const { ready, recovery, version = "0.1.0", keys, hints, bytesOnDisk } = member.status;
+  const { liveKeys = null, deletedKeys = null, upkeep = null } = member.status;
   const found: AdminWarning[] = [];
   if (!ready) {
     const answer = await access.ask(member.url, "GET /ready").catch(asFailure);
@@ -218,6 +226,9 @@ async function stateOf(
     version,
     kvAccess: await access.kvAccess(member.url, member.status),
     keys,
+    liveKeys,
+    deletedKeys,
+    upkeep,
     hints: Object.values(hints).reduce((sum, count) => sum + count, 0),
     bytesOnDisk,
     ...warningFields(found, member.status),

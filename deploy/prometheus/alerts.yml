@@ -115,12 +115,44 @@ groups:
         expr: dynamo_keys / dynamo_keys_max >= 0.9
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "The node will soon refuse new keys. Run admin status." }
+        annotations:
+          summary: "The node will soon refuse new keys. Run admin status."
+          description: &tombstones >-
+            {{- $node := printf "{job=%q,instance=%q}" $labels.job $labels.instance }}
+            {{- with query (print "dynamo_deleted_keys" $node " >= dynamo_keys / 10") -}}
+            Deleted keys count too, and it has {{ first . | value | printf "%.0f" }}.
+            {{ with query (print "dynamo_held_back{work='reaping'} and on (job, instance) dynamo_keys" $node) -}}
+            Their tombstones stay, because {{ first . | label "cause" }}.
+            {{- else }}{{ with query (print "-dynamo_tombstone_past_grace_seconds" $node " > 0") -}}
+            Their tombstones begin to go in {{ first . | value | humanizeDuration }}.
+            {{- else -}}
+            The grace time of the oldest has ended.
+            {{- end }}{{ end }}
+            {{- else -}}
+            The node reports few deleted keys, or none.
+            {{- end }}
       - alert: DynamoKeysAtLimit
         expr: dynamo_keys >= dynamo_keys_max
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: "The node refuses new keys. Run admin status." }
+        annotations:
+          summary: "The node refuses new keys. Run admin status."
+          description: *tombstones
+      # The node itself decides what is overdue, because the limits depend on its settings and size.
+      - alert: DynamoWorkOverdue
+        expr: >-
+          label_replace(dynamo_warnings{code=~".*-overdue"}, "work", "$1", "code", "(.*)-overdue") > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The node's {{ $labels.work }} is overdue. Run admin status."
+          description: >-
+            {{- $work := printf "{job=%q,instance=%q,work=%q}" $labels.job $labels.instance $labels.work }}
+            {{- range $i, $each := query (print "dynamo_held_back" $work) | sortByLabel "cause" }}
+            {{- if $i }} {{ end }}Cause: {{ label "cause" $each }}.
+            {{- else -}}
+            The node knows no cause.
+            {{- end }}
       - alert: DynamoRecoveryStuck
         expr: dynamo_recovering == 1 and changes(dynamo_recovery_ranges_left[15m]) == 0
         for: 15m
@@ -160,7 +192,7 @@ groups:
       # The warning codes that this rule excludes have their own rules.
       - alert: DynamoWarning
         expr: >-
-          dynamo_warnings{code!~"storage-failing|store-gone|record-unreadable|ranges-lost|ranges-in-doubt|keys-.*-limit|certificate-expir.*"}
+          dynamo_warnings{code!~"storage-failing|store-gone|record-unreadable|ranges-lost|ranges-in-doubt|keys-.*-limit|.*-overdue|certificate-expir.*"}
           > 0
         for: 5m
         labels: { severity: warning }

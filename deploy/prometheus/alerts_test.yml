@@ -246,7 +246,9 @@ tests:
         eval_time: 1h
         exp_alerts:
           - exp_labels: { severity: warning }
-            exp_annotations: { summary: "The node will soon refuse new keys. Run admin status." }
+            exp_annotations:
+              summary: "The node will soon refuse new keys. Run admin status."
+              description: "The node reports few deleted keys, or none."
   - interval: 1m
     input_series:
       - { series: dynamo_keys, values: 80x60 }
@@ -422,7 +424,9 @@ tests:
         eval_time: 1h
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: "The node refuses new keys. Run admin status." }
+            exp_annotations:
+              summary: "The node refuses new keys. Run admin status."
+              description: "The node reports few deleted keys, or none."
   - interval: 1m
     input_series:
       - { series: dynamo_keys, values: 99x60 }
@@ -483,3 +487,64 @@ tests:
       - { series: 'dynamo_warnings{code="keys-at-limit"}', values: 1x60 }
     alert_rule_test:
       - { alertname: DynamoWarning, eval_time: 1h, exp_alerts: [] }
+
+  # Each node's alert tells of its own tombstones.
+  - interval: 1m
+    input_series:
+      - { series: 'dynamo_keys{instance="a"}', values: 100x60 }
+      - { series: 'dynamo_keys_max{instance="a"}', values: 100x60 }
+      - { series: 'dynamo_deleted_keys{instance="a"}', values: 100x60 }
+      - { series: 'dynamo_tombstone_past_grace_seconds{instance="a"}', values: -7200x60 }
+      - { series: 'dynamo_keys{instance="b"}', values: 100x60 }
+      - { series: 'dynamo_keys_max{instance="b"}', values: 100x60 }
+      - { series: 'dynamo_deleted_keys{instance="b"}', values: 40x60 }
+      - { series: 'dynamo_held_back{instance="b",work="reaping",cause="n3 is down"}', values: 1x60 }
+      - { series: 'dynamo_keys{instance="c"}', values: 100x60 }
+      - { series: 'dynamo_keys_max{instance="c"}', values: 100x60 }
+      - { series: 'dynamo_deleted_keys{instance="c"}', values: 10x60 }
+      - { series: 'dynamo_tombstone_past_grace_seconds{instance="c"}', values: 5x60 }
+    alert_rule_test:
+      - alertname: DynamoKeysAtLimit
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { instance: a, severity: critical }
+            exp_annotations:
+              summary: "The node refuses new keys. Run admin status."
+              description: >-
+                Deleted keys count too, and it has 100. Their tombstones begin to go in 2h 0m 0s.
+          - exp_labels: { instance: b, severity: critical }
+            exp_annotations:
+              summary: "The node refuses new keys. Run admin status."
+              description: >-
+                Deleted keys count too, and it has 40. Their tombstones stay, because n3 is down.
+          - exp_labels: { instance: c, severity: critical }
+            exp_annotations:
+              summary: "The node refuses new keys. Run admin status."
+              description: >-
+                Deleted keys count too, and it has 10. The grace time of the oldest has ended.
+
+  - interval: 1m
+    input_series:
+      - { series: 'dynamo_warnings{code="repair-overdue"}', values: 1x60 }
+      - { series: 'dynamo_warnings{code="scrub-overdue"}', values: 1x60 }
+      - { series: 'dynamo_held_back{work="repair",cause="n2 is down"}', values: 1x60 }
+      - { series: 'dynamo_held_back{work="repair",cause="n3 is down"}', values: 1x60 }
+    alert_rule_test:
+      - alertname: DynamoWorkOverdue
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { code: repair-overdue, work: repair, severity: warning }
+            exp_annotations:
+              summary: "The node's repair is overdue. Run admin status."
+              description: "Cause: n2 is down. Cause: n3 is down."
+          - exp_labels: { code: scrub-overdue, work: scrub, severity: warning }
+            exp_annotations:
+              summary: "The node's scrub is overdue. Run admin status."
+              description: "The node knows no cause."
+      - { alertname: DynamoWarning, eval_time: 1h, exp_alerts: [] }
+  - interval: 1m
+    input_series:
+      - { series: 'dynamo_warnings{code="reaping-overdue"}', values: 0x60 }
+      - { series: 'dynamo_held_back{work="reaping",cause="n3 is down"}', values: 1x60 }
+    alert_rule_test:
+      - { alertname: DynamoWorkOverdue, eval_time: 1h, exp_alerts: [] }

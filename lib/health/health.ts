@@ -46,6 +46,10 @@ export interface MemberReport {
    */
   readonly claimed?: boolean | undefined;
   readonly kvAccess?: string | undefined;
+  /** The records on the member's disk, and how many of them are tombstones, if it knows. */
+  readonly keys?: number | undefined;
+  readonly deletedKeys?: number | null | undefined;
+  readonly antiEntropy?: { readonly paused: boolean } | undefined;
   readonly warnings?: readonly string[] | undefined;
   /** The code of each entry of `warnings`, in the same order. */
   readonly warningCodes?: readonly string[] | undefined;

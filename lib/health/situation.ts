@@ -27,7 +27,10 @@ export interface Silence {
  * collected the reports: `admin`, the dashboard or the simulator.
  */
 export interface Asker {
-  readonly config: Quorums & Pick<ClusterConfig, "n" | "antiEntropyIntervalMs">;
+  readonly config:
+    & Quorums
+    & Pick<ClusterConfig, "n" | "antiEntropyIntervalMs">
+    & Partial<Pick<ClusterConfig, "reapIntervalMs">>;
   /** The URL of each member. If this field is absent, the suggested commands have no `--url`. */
   readonly urls?: ReadonlyMap<NodeId, string>;
   /** The flags that a suggested `admin` command needs beside `--url`, such as the secret's file. */

@@ -14,6 +14,7 @@ import { W_MIN } from "../dynamo/recovery/doubts.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { quoted } from "../text/command.ts";
 import { listed, wordFor } from "../text/format.ts";
+import { areTombstonesMany } from "./backlog_words.ts";
 import { lackingIn } from "./health.ts";
 import { apartStep, mismatchStep, reuseStep } from "./restores.ts";
 import { sentences, type Situation, storeExport } from "./situation.ts";
@@ -46,8 +47,35 @@ function onceAllServe(step: Step): Step {
 
 const wait: Step = onceAllServe(() => "Wait, and stop no node until this has ended.");
 
-const raiseLimit: Step = (nodes) =>
-  `Restart ${oneByOne(nodes)} with a higher --keys-max, and with the memory for it.`;
+/** The step for members that are short of room for keys. Tombstones need no memory, but time. */
+const makeRoom: Step = (nodes, situation) => {
+  const raise = `${oneByOne(nodes)} with a higher --keys-max, and with the memory for it.`;
+  const hasTombstones = nodes.some((id) => {
+    const { keys = 0, deletedKeys } = situation.view.members.get(id) ?? {};
+    return areTombstonesMany(deletedKeys ?? 0, keys);
+  });
+  if (!hasTombstones) return `Restart ${raise}`;
+  return `${reapSooner(nodes, situation)} If that is not enough, restart ${raise}`;
+};
+
+const reapSooner: Step = (nodes, situation) => {
+  const others = situation.outOfService.filter((id) => !nodes.includes(id));
+  if (others.length > 0) return fixFirst(others);
+  if (situation.warnings(["reaping-overdue"]).length > 0) return "First see reaping-overdue.";
+  const isOff = situation.asker.config.reapIntervalMs === 0;
+  return `To let the tombstones go${isOff ? "" : " sooner"}, restart all members, one at a time, ` +
+    `with a ${isOff ? "--reap-interval-ms above 0" : "shorter --tombstone-grace-ms"}.`;
+};
+
+/** Wraps the step for overdue work, which an operator's pause of anti-entropy may explain. */
+function unlessPaused(step: Step): Step {
+  return (nodes, situation) => {
+    const paused = nodes.filter((id) => situation.view.members.get(id)?.antiEntropy?.paused);
+    return paused.length === 0
+      ? step(nodes, situation)
+      : `End the pause: send {"pause": false} to POST /anti-entropy of ${listed(paused)}.`;
+  };
+}
 
 const merge: Step = ([id], situation) =>
   "Ask both clusters for their status, and keep the one with your data. To give up the one at " +
@@ -288,8 +316,8 @@ export const STEPS = {
   "cut-off": () =>
     "Fix the network between them, or the URL, secret or certificate that their logs name. " +
     "Replace no disk, and remove no node.",
-  "copies-refused": raiseLimit,
-  "keys-at-limit": raiseLimit,
+  "copies-refused": makeRoom,
+  "keys-at-limit": makeRoom,
   "too-few-members": () =>
     `Start more nodes, each with a new --id, its own --url and the cluster's ${JOIN_FLAGS}.`,
   "ranges-in-doubt": withRestoreAdvice(bringDisksBack),
@@ -322,7 +350,21 @@ export const STEPS = {
     `Once the cluster is healthy, delete that file${situation.paths(nodes, "store-set-aside")}, ` +
     "or move it elsewhere.",
   "keys-near-limit": (nodes, situation) =>
-    `${raiseLimit(nodes, situation)} More nodes help too, and so do deletes once they are reaped.`,
+    `${makeRoom(nodes, situation)} More nodes help too, and so do deletes once they are reaped.`,
+  "repair-overdue": unlessPaused(
+    onceAllServe((_, situation) =>
+      `Run ${situation.admin("repair")}. If repair falls behind again, look at the disks and the ` +
+      "network, or lower the load."
+    ),
+  ),
+  "scrub-overdue": unlessPaused((nodes) =>
+    `Look at the disk of ${listed(nodes)}, or lower the load.`
+  ),
+  "reaping-overdue": onceAllServe((_, situation) =>
+    "Remove the cause that the warnings name. If owners differ, run " +
+    `${situation.admin("repair")}. If no member knows a cause, look at their disks, and check ` +
+    "that all have the same --tombstone-grace-ms and --reap-interval-ms."
+  ),
   "lagging": onceAllServe((_, situation) =>
     // A repair needs Merkle trees, and nodes without anti-entropy keep none.
     situation.asker.config.antiEntropyIntervalMs === 0

@@ -3,6 +3,7 @@
  */
 import * as z from "zod";
 import type { Counters, PeerHealth } from "../dynamo/counters.ts";
+import type { Upkeep } from "../health/backlog.ts";
 import type { MemberReport } from "../health/health.ts";
 import type { RecoveryState } from "../dynamo/types/boot.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
@@ -76,6 +77,23 @@ const restore = z.object({
   })).describe("The disks that it merged; absent if an older release made it").optional(),
 }).describe("The cluster's last restore from snapshots; absent if this disk knows of none");
 
+const upkeep = z.object(
+  {
+    comparedAgoMs: map(
+      number().nullable(),
+      "For each co-owner, the time since a comparison last succeeded; null if none has since the start",
+    ),
+    scrubbedAgoMs: number(
+      "The time since the scrub's last pass; null if none has ended since the start",
+    )
+      .nullable(),
+    tombstonePastGraceMs: number(
+      "How long the oldest tombstone is past its grace time: negative while that time lasts, and " +
+        "null if there is no tombstone or the keys are being counted",
+    ).nullable(),
+  } satisfies FieldsOf<Upkeep>,
+).describe("How far the background work has got, by the node's own clock");
+
 export const Status = z.object({
   id: nodeId,
   cluster: text(),
@@ -93,7 +111,12 @@ export const Status = z.object({
   members: members("Current and former members"),
   latency: text().nullable(),
   loss: number("The share of messages to and from peers that --loss loses"),
-  keys: integer(),
+  keys: integer("The records on its disk, including tombstones"),
+  liveKeys: integer("The keys that have a value; null while the node is counting them")
+    .nullable().optional(),
+  deletedKeys: integer("The keys that have only tombstones; null while the node is counting them")
+    .nullable().optional(),
+  upkeep: upkeep.optional(),
   keysMax: number("From this number of keys on, the node refuses new ones").nullable(),
   bytesOnDisk: number().nullable(),
   requests: z.object({

@@ -6,15 +6,23 @@
  * permanently. So the store accepts somewhat more records than the limit, and only then refuses new
  * keys as a full disk does.
  */
-import { LRUCache } from "lru-cache";
 import type { Replica } from "../../lib/dynamo/replica.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Boot } from "../../lib/dynamo/types/boot.ts";
 import type { ClientRequest } from "../../lib/dynamo/types/client_messages.ts";
 import { type DynamoError, refusal } from "../../lib/dynamo/types/errors.ts";
+import type { Backlog } from "../../lib/health/backlog.ts";
+import { areTombstonesMany, tombstoneOutlook } from "../../lib/health/backlog_words.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
 import type { NodeLog } from "../system/log.ts";
 import type { RecordStore } from "../storage/storage.ts";
+
+interface OwnNode {
+  readonly store: RecordStore;
+  readonly replica: Replica;
+  readonly boot: Boot;
+  backlog(): Backlog;
+}
 
 const WARNING_SHARE = 0.9;
 
@@ -25,11 +33,6 @@ export function recordsMaxFor(keysMax: number): number {
 
 export class KeyLimit {
   /**
-   * The verdicts on recent forwarded puts, by request id. A duplicate of a put must get the same
-   * verdict, or a put that was reported as refused could be stored.
-   */
-  private readonly verdicts = new LRUCache<string, DynamoError | false>({ max: 8_192 });
-  /**
    * The last threshold that was logged, as a share of the limit: 0 (none), the warning share, 1, or
    * the store's own higher limit.
    */
@@ -37,7 +40,7 @@ export class KeyLimit {
 
   constructor(
     readonly keysMax: number,
-    private readonly node: { store: RecordStore; replica: Replica; boot: Boot },
+    private readonly node: OwnNode,
     private readonly log?: Pick<NodeLog, "info" | "warn">,
   ) {}
 
@@ -45,14 +48,31 @@ export class KeyLimit {
     const keys = this.node.store.count();
     if (keys < WARNING_SHARE * this.keysMax) return [];
     const holds = `the node holds ${keys} keys of at most ${this.keysMax}`;
+    const { aboutTombstones } = this;
     if (keys >= recordsMaxFor(this.keysMax)) {
       const text = `${holds}, and refuses new ones even from its peers, so no transfer to it and ` +
-        "no refill can end";
+        `no refill can end${aboutTombstones}`;
       return [{ code: "copies-refused", text }];
     }
     return keys < this.keysMax
-      ? [{ code: "keys-near-limit", text: `${holds}, and will soon refuse new ones` }]
-      : [{ code: "keys-at-limit", text: `${holds}, and refuses new ones` }];
+      ? [{
+        code: "keys-near-limit",
+        text: `${holds}, and will soon refuse new ones${aboutTombstones}`,
+      }]
+      : [{ code: "keys-at-limit", text: `${holds}, and refuses new ones${aboutTombstones}` }];
+  }
+
+  /**
+   * The sentence to append to one about the limit, if deleted keys take much of the room or may do
+   * so; otherwise "".
+   */
+  private get aboutTombstones(): string {
+    const { replica, store } = this.node;
+    const { keys } = replica.stats();
+    if (keys === null) return ". Deleted keys count too, and the node is still counting them";
+    if (!areTombstonesMany(keys.deleted, store.count())) return "";
+    return `. Deleted keys count too: it has ${keys.deleted} deleted and ${keys.live} live, ` +
+      `and ${tombstoneOutlook(this.node.backlog())}`;
   }
 
   /** Logs each change of the key count's state: near the limit, at it, full, or back to normal. */
@@ -70,17 +90,10 @@ export class KeyLimit {
     for (const { text } of this.warnings) this.log?.warn(text, { event: "key-limit-began" });
   }
 
-  /**
-   * Returns the error with which to refuse the request, or false if it may proceed. Only a
-   * forwarded request has a `requestId`.
-   */
-  refusalOf(request: ClientRequest, requestId?: string): DynamoError | false {
+  /** Returns the error with which to refuse the request, or false if it may proceed. */
+  refusalOf(request: ClientRequest): DynamoError | false {
     // A put with a context updates an existing key, even if this replica lacks that key.
-    if (request.method !== "put" || request.context !== null) return false;
-    if (requestId === undefined) return this.refusalOfKey(request.key);
-    const verdict = this.verdicts.get(requestId) ?? this.refusalOfKey(request.key);
-    this.verdicts.set(requestId, verdict);
-    return verdict;
+    return request.method === "put" && request.context === null && this.refusalOfKey(request.key);
   }
 
   /**
@@ -93,7 +106,8 @@ export class KeyLimit {
     // Only an owner knows whether the key is new. Any other node lets the put be forwarded.
     return ring.primaries(ring.rangeOfKey(key)).includes(self) && refusal(
       "too-many-keys",
-      `Cannot store a new key, as ${self} has reached its limit of ${this.keysMax} keys`,
+      `Cannot store a new key, as ${self} has reached its limit of ${this.keysMax} keys` +
+        this.aboutTombstones,
     );
   }
 }

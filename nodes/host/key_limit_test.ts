@@ -51,6 +51,26 @@ inDirectory.test("key limit: a node warns, refuses only new keys, and opens abov
   }
 });
 
+inDirectory.test("key limit: the refusal and the warning say if deleted keys fill the node", async (directory) => {
+  const flags = ["--keys-max", "10", "--anti-entropy-interval-ms", "0"];
+  let node = await startIn(directory, flags);
+  try {
+    for (let i = 0; i < 10; i++) await ask(node, "PUT", `/kv/k${i}`);
+    assert.doesNotMatch((await ask(node, "PUT", "/kv/new")).body.detail, /deleted/i);
+    for (let i = 0; i < 8; i++) await ask(node, "DELETE", `/kv/k${i}`);
+    await node.end("SIGTERM");
+    node = await startIn(directory, flags);
+    await until("the count ends", async () => (await ask(node, "GET", "/status")).body.liveKeys);
+    const { keys, liveKeys, deletedKeys, warnings } = (await ask(node, "GET", "/status")).body;
+    assert.deepEqual([keys, liveKeys, deletedKeys], [10, 2, 8]);
+    const cause = /it has 8 deleted and 2 live, and the tombstones begin to go in 2[34] h/;
+    assert.match(warnings[0], cause);
+    assert.match((await ask(node, "PUT", "/kv/new")).body.detail, cause);
+  } finally {
+    await node.end("SIGKILL").catch(() => {});
+  }
+});
+
 async function startIn(directory: string, args: readonly string[]): Promise<Started> {
   await Deno.writeTextFile(`${directory}/secret`, SECRET);
   return await start(directory, ["--port", "0", "--secret-file", `${directory}/secret`, ...args]);
@@ -135,12 +155,15 @@ Deno.test("key limit: a node whose store is full says once that transfers to it 
   let keys = 0;
   const lines: string[] = [];
   const tell = (line: string) => void lines.push(line);
-  const node = { store: { count: () => keys } } as ConstructorParameters<typeof KeyLimit>[1];
+  const replica = { stats: () => ({ keys: null }) };
+  const node = { store: { count: () => keys }, replica } as ConstructorParameters<
+    typeof KeyLimit
+  >[1];
   const limit = new KeyLimit(100, node, { info: tell, warn: tell });
   const full = recordsMaxFor(100);
   for (keys of [100, full - 1, full, full + 1]) limit.watch();
   assert.deepEqual(lines.map((line) => line.includes("no transfer to it")), [false, true]);
-  assert.match(limit.warnings[0].text, /no transfer to it/);
+  assert.match(limit.warnings[0].text, /no transfer to it.* still counting/);
 });
 
 Deno.test("key limit: the default follows the heap or the memory, whichever is scarcer", () => {

@@ -18,6 +18,7 @@ import type { Counters } from "../../lib/dynamo/counters.ts";
 import { WARNING_CODES } from "../../lib/health/warnings.ts";
 import type { Durations } from "../../lib/stats/latency_counts.ts";
 import { VERSION } from "../system/version.ts";
+import { addBacklog } from "./backlog_metrics.ts";
 import { ownLosses } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";
 import { openFiles, openFilesMax } from "./open_files.ts";
@@ -42,6 +43,7 @@ export async function renderMetrics(
   addMembership(registry, service);
   addRequests(registry, service);
   addStorage(registry, service);
+  addBacklog(registry, service);
   addTraffic(registry, service);
   addCertificates(registry, certificates);
   addProcess(registry);
@@ -260,7 +262,7 @@ function addStorage(registry: Registry, { store, keyLimit, storageFailure }: Nod
     "1 while the store cannot take writes: its disk is full or fails, or its service does not answer",
     storageFailure === null ? 0 : 1,
   );
-  gauge(registry, "dynamo_keys", "Records stored", stats.keys);
+  gauge(registry, "dynamo_keys", "Records stored, including tombstones", stats.keys);
   gauge(registry, "dynamo_keys_max", "Keys from which new ones are refused", keyLimit.keysMax);
   gauge(registry, "dynamo_record_bytes", "Bytes of all records as JSON", stats.recordBytes);
   gauge(registry, "dynamo_unreadable_records", "Records that cannot be read", stats.unreadable);

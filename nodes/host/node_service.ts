@@ -9,6 +9,8 @@ import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_m
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Member, MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import { Backlog } from "../../lib/health/backlog.ts";
+import { overdueWarnings } from "../../lib/health/backlog_words.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { Faults } from "../faults/faults.ts";
@@ -37,6 +39,7 @@ import { RequestMeter } from "./request_meter.ts";
 import { RestoreWatch } from "./restore_watch.ts";
 import type { JoinAttributes, ServiceOptions } from "./service_options.ts";
 import { TransferWatch } from "./transfer_watch.ts";
+import { nowMicros } from "./wall_clock.ts";
 
 /**
  * A client can ask for a longer timeout than the default. A peer is assumed to wait for its call at
@@ -80,6 +83,7 @@ export class NodeService {
   readonly readiness = new Readiness(this);
   private readonly forwards = new ForwardVerdicts(this);
   private readonly transfers = new TransferWatch(this);
+  private readonly lastBacklog: Backlog;
   private readonly membershipListeners = new Set<() => void>();
   private readonly closers: { close(): void }[] = [];
   private readonly startedAtMs = performance.now();
@@ -125,6 +129,7 @@ export class NodeService {
       options.onDefect,
       () => this.onMembershipSaved(),
     );
+    this.lastBacklog = new Backlog(this.replica);
     this.keyLimit = new KeyLimit(options.keysMax ?? Infinity, this, options.contacts?.log);
     this.restores = new RestoreWatch(this, options.contacts?.log);
     this.durable = new DurableMembership(initialConfig, this.replica);
@@ -305,6 +310,11 @@ export class NodeService {
     return Math.round(performance.now() - this.startedAtMs);
   }
 
+  /** Returns how far the node's repair, scrub and reaping have got at this moment. */
+  backlog(): Backlog {
+    return this.lastBacklog.update(nowMicros(), this.store.count());
+  }
+
   /**
    * Returns all current warnings for the operator. Their texts name keys only if `namesKeys` is
    * true.
@@ -323,6 +333,7 @@ export class NodeService {
       ...this.contacts.warnings,
       ...this.reachability.warnings,
       ...this.transfers.warnings,
+      ...overdueWarnings(this.backlog()),
       ...siblingWarnings(config, crowdedKeys, namesKeys),
       ...twinWarnings(twinKeys, namesKeys),
     ];
@@ -347,11 +358,12 @@ export class NodeService {
       resolve();
     };
     const unsubscribe = this.host.observe(check);
-    this.host.start();
+    this.host.start(this.store.count() > 0);
     const timer = setInterval(() => {
       if (isRestoring) check();
       this.transfers.poll();
       this.contacts.refusals.poll();
+      this.backlog();
       this.restores.poll().catch(this.options.onDefect);
       this.readiness.poll().catch(this.options.onDefect);
       if (this.replica.isReady) this.gate.poll().catch(this.options.onDefect);

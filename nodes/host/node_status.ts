@@ -13,7 +13,7 @@ import type { NodeService } from "./node_service.ts";
 export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus {
   const { initialConfig, self, boot, replica, options } = node;
   const { keys, bytesOnDisk } = node.store.stats();
-  const { requestsInFlight, counters, hints, peers, antiEntropy } = replica.stats();
+  const { requestsInFlight, counters, hints, peers, antiEntropy, keys: counts } = replica.stats();
   const { offered, asReplica, hotKey } = node.meter.load;
   const { rss, heapUsed } = Deno.memoryUsage();
   const warnings = node.warnings(namesKeys);
@@ -45,6 +45,8 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
     latency: options.legs?.spec ?? null,
     loss: options.loss ?? 0,
     keys,
+    liveKeys: counts?.live ?? null,
+    deletedKeys: counts?.deleted ?? null,
     movesKeys: replica.movesKeys,
     keysMax: options.keysMax ?? null,
     bytesOnDisk,
@@ -59,6 +61,7 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
     hints,
     peers,
     antiEntropy,
+    upkeep: node.backlog().upkeep,
     traffic: node.peers.traffic.methods,
     work: node.host.work,
     faults: node.faults?.settings ?? null,

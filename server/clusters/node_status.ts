@@ -10,6 +10,7 @@ export interface KnownStatus {
 
 export function statusOf(answer: StatusAnswer, before: KnownStatus | undefined): KnownStatus {
   const { uptimeMs, keys, bytesOnDisk, requests, memory, hints, peers, warnings } = answer;
+  const counts = { liveKeys: answer.liveKeys ?? null, deletedKeys: answer.deletedKeys ?? null };
   const at = Date.now();
   const served = requests.served - (before?.status.requests.served ?? 0);
   const seconds = before === undefined ? 0 : (at - before.at) / 1_000;
@@ -21,7 +22,17 @@ export function statusOf(answer: StatusAnswer, before: KnownStatus | undefined):
     comparedBytes: bytesOf(answer.traffic, (name) => name.startsWith("tree.")),
     copiedBytes: bytesOf(answer.traffic, (name) => name.endsWith("/repair")),
   };
-  const shown = { uptimeMs, keys, bytesOnDisk, requests, memory, hints, peers, warnings };
+  const shown = {
+    uptimeMs,
+    keys,
+    ...counts,
+    bytesOnDisk,
+    requests,
+    memory,
+    hints,
+    peers,
+    warnings,
+  };
   const { ready, dataId, memberStatus, recovery, refusesCopies, claimed } = answer;
   const { kvAccess, warningCodes, config: { r, w, pr, pw, sloppy } } = answer;
   const config = { r, w, pr, pw, sloppy };

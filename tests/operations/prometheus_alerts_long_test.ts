@@ -71,6 +71,15 @@ const STORIES: readonly (ClusterShape & { name: string; outages: readonly Outage
           equal(await cluster.ask("n1", "PUT", `/kv/k${i}`, "v"), 200);
         }
       },
+      repair: async (cluster) => {
+        for (const key of KEYS) equal(await cluster.ask("n1", "DELETE", key), 200);
+        await until(
+          "the alert names the tombstones",
+          async () =>
+            /it has 20\. Their tombstones begin to go in (23h 59m|1d 0h)/
+              .test(String(await cluster.descriptions("DynamoKeysAtLimit"))),
+        );
+      },
     }, {
       what: "it refuses puts, which are few among the reads",
       alert: "DynamoRequestsFailing",

@@ -142,6 +142,14 @@ export class ScrapedCluster {
     return data.result.map(({ metric }: { metric: Record<string, string> }) => metric);
   }
 
+  /** Returns the description of each pending or firing alert with this name. */
+  async descriptions(name: string): Promise<string[]> {
+    const response = await this.send(`http://${this.address("prometheus")}/api/v1/alerts`, {});
+    const { data: { alerts } } = await response.json();
+    return alerts.filter(({ labels }) => labels.alertname === name)
+      .map(({ annotations }) => annotations.description);
+  }
+
   /** Waits until the query yields `count` series. `meanwhile` runs before each attempt. */
   untilSeries(query: string, count = 1, meanwhile?: () => Promise<unknown>): Promise<void> {
     return until(`${count} of ${query}`, async () => {

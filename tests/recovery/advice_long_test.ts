@@ -1,6 +1,7 @@
 /**
  * Tests that following the advice of `admin status` clears each finding and keeps the data. Other
- * findings are in `lib/simulation/advice_test.ts`, `snapshots_test.ts`, `merged_disks_long_test.ts`.
+ * findings are in `advice_test.ts` and `backlog_test.ts` of `lib/simulation`, `snapshots_test.ts` and
+ * `merged_disks_long_test.ts`.
  */
 import { deepEqual, doesNotMatch, match } from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
@@ -9,15 +10,14 @@ import { STEPS } from "../../lib/health/steps.ts";
 import { DAY_MS, makeCertificate } from "../../nodes/rpc/testing/make_certificate.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { until } from "../support/until.ts";
-import { AdvisedCluster, ALL, SECRET } from "./advised_cluster.ts";
+import { AdvisedCluster, ALL, NO_REPAIR, SECRET } from "./advised_cluster.ts";
 
 const IN_SIMULATOR = [
   ...["down", "ranges-lost", "ranges-in-doubt", "recovering", "copying", "cut-off"],
   ...["copies-refused", "too-few-members", "not-ready", "restoring"],
+  ...["repair-overdue", "scrub-overdue", "reaping-overdue"],
 ];
 const PLAIN = "http://127.0.0.1";
-/** Anti-entropy is made rare, as it would clear some findings before the operator does. */
-const NO_REPAIR = { "anti-entropy-interval-ms": 600_000 };
 const followed = new Set([...IN_SIMULATOR, "restore-apart", "restore-name-used", "dot-reused"]);
 
 /**

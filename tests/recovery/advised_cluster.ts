@@ -21,6 +21,8 @@ const ADMIN = [
   fileURLToPath(import.meta.resolve("../../cli/admin.ts")),
 ];
 export const SECRET = "the-secret-of-the-cluster";
+/** Anti-entropy is made rare, as it would clear some findings before the operator does. */
+export const NO_REPAIR = { "anti-entropy-interval-ms": 600_000 };
 export const ALL = ["n1", "n2", "n3"];
 
 /**

@@ -112,7 +112,8 @@ const EXPLANATIONS: Readonly<Record<NodeProblemCode, Explanation>> = {
   "too-many-keys": {
     cause: "Only a put of a new key is refused.",
     remedy:
-      "Restart the node with [a higher `--keys-max`](choosing.md#memory-and-disk), or add nodes.",
+      "Let [tombstones go](choosing.md#deleted-keys) if `detail` names them. Otherwise restart " +
+      "the node with [a higher `--keys-max`](choosing.md#memory-and-disk), or add nodes.",
   },
 };
 

@@ -63,6 +63,12 @@ const EXPLANATIONS: Readonly<Record<Code, string>> = {
   "store-set-aside": "A member has renamed its store and started with an empty one, because the " +
     "store was [damaged](#disks), or belonged to a second cluster and held no keys.",
   "keys-near-limit": "A member holds at least 90% of the keys that `--keys-max` allows.",
+  "repair-overdue": "A member's comparisons with a co-owner are " +
+    "[overdue](monitoring.md#overdue-work), so missed writes may stay on fewer than N disks.",
+  "scrub-overdue": "A member's scrub is [overdue](monitoring.md#overdue-work), so damage to its " +
+    "disk may go unnoticed.",
+  "reaping-overdue": "A member's oldest tombstone is [overdue](monitoring.md#overdue-work), so " +
+    "deleted keys keep taking room.",
   "lagging":
     "A member lacks at least a tenth of its keys, and at least 20, or other members hold " +
     "that many hints for it.",

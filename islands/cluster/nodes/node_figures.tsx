@@ -57,8 +57,21 @@ export const NODE_FIGURES: readonly NodeFigure[] = [
   {
     name: "Keys",
     inTable: true,
-    why: "Number of keys of which it stores a copy",
+    why: "Number of keys of which it stores a copy, including deleted ones",
     cell: ({ status }) => status === null ? UNKNOWN : formatCount(status.keys),
+  },
+  {
+    name: "With a value",
+    why: "Those of its keys that are not deleted",
+    cell: ({ status }) =>
+      typeof status?.liveKeys === "number" ? formatCount(status.liveKeys) : UNKNOWN,
+  },
+  {
+    name: "Deleted",
+    inTable: true,
+    why: "Those of its keys that have only tombstones, which stay until they are reaped",
+    cell: ({ status }) =>
+      typeof status?.deletedKeys === "number" ? formatCount(status.deletedKeys) : UNKNOWN,
   },
   {
     name: "Hints",
