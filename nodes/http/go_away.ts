@@ -9,8 +9,10 @@
  *   Without one, it answers with an error of its own, which leaves a write indeterminate.
  */
 
-/** Follows one connection. Each method returns true if the connection is due for GOAWAY. */
+/** Follows one connection. `onRequest` and `onStop` return true if it is due for GOAWAY. */
 interface ConnectionWatch {
+  /** True if the connection would get GOAWAY at a stop. */
+  takesGoAway(): boolean;
   onRequest(headers: Pick<Headers, "has">): boolean;
   onStop(): boolean;
 }
@@ -30,10 +32,11 @@ export class GoAwayRule {
     let isHttp2 = false;
     /** The number of requests that had come before the stop; null until the stop. */
     let requestsAtStop: number | null = null;
-    const isDue = (): boolean =>
-      requestsAtStop !== null && isHttp2 && !hasPeer && !this.isBehindProxy &&
+    const takesGoAway = (): boolean =>
+      isHttp2 && !hasPeer && !this.isBehindProxy &&
       this.denoVersion.localeCompare(GRACEFUL_FROM, "en", { numeric: true }) >= 0;
     return {
+      takesGoAway,
       onRequest: (headers) => {
         requests++;
         hasPeer ||= headers.has(this.peerHeader);
@@ -41,11 +44,11 @@ export class GoAwayRule {
         // Deno does not name the protocol. Only HTTP/2 does without Host, but HAProxy may send it.
         // And only HTTP/2 brings two requests to a stopping node, whose answers close HTTP/1.1.
         isHttp2 ||= !headers.has("host") || requests > (requestsAtStop ?? Infinity) + 1;
-        return isDue();
+        return requestsAtStop !== null && takesGoAway();
       },
       onStop: () => {
         requestsAtStop = requests;
-        return isDue();
+        return takesGoAway();
       },
     };
   }

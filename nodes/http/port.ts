@@ -19,6 +19,8 @@ export interface Connection {
    * resolves when the connection has closed, and otherwise at once.
    */
   goAway?(): Promise<void>;
+  /** True if `goAway` would send GOAWAY. */
+  takesGoAway?(): boolean;
 }
 
 /** Starts serving an accepted connection. Returns null if it has closed the connection instead. */
@@ -80,6 +82,11 @@ export class Port {
       turns = this.acceptedCount === count ? turns + 1 : 0;
     }
     await this.closeListener();
+  }
+
+  /** True if {@link sendAway} would send GOAWAY on some connection. */
+  get hasHttp2Clients(): boolean {
+    return [...this.open].some((connection) => connection.takesGoAway?.());
   }
 
   /** Asks the clients of HTTP/2 to finish their requests and leave, and waits until they have. */

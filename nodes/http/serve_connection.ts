@@ -46,6 +46,11 @@ export function connectionServer(fetch: Fetch, onError: OnError, peerHeader: str
     // `finished` and `shutdown` reject if the client breaks the connection, which is no error here.
     const close = (): Promise<void> => server.shutdown().catch(() => {});
     const goAway = (): Promise<void> => watch.onStop() ? close() : Promise.resolve();
-    return { closed: server.finished.catch(() => {}), close, goAway };
+    return {
+      closed: server.finished.catch(() => {}),
+      close,
+      goAway,
+      takesGoAway: watch.takesGoAway,
+    };
   };
 }

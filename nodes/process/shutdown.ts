@@ -118,8 +118,9 @@ export class Shutdown {
     const idleExpiredAtMs = requests.endKeepAlive() + IDLE_EXPIRED_MS;
     const notListening = port.stopListening();
     const sentAway = notListening.then(() => port.sendAway());
-    // A prompt stop refuses at once, because the node may have found that it must not serve.
-    if (pace === "planned") await waitAtMost(SEND_AWAY_MS, sentAway);
+    // A prompt stop refuses at once, because the node may have found that it must not serve. So
+    // does a stop without clients of HTTP/2: a quick refusal keeps others from connecting.
+    if (pace === "planned" && port.hasHttp2Clients) await waitAtMost(SEND_AWAY_MS, sentAway);
 
     const finishedAtMs = performance.now() + FINISH_MS;
     const endMs = pace === "planned" ? Math.max(finishedAtMs, idleExpiredAtMs) : finishedAtMs;
