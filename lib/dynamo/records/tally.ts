@@ -34,7 +34,7 @@ export class Tally {
 
   get counts(): KeyCounts {
     const { live, deleted, deletedIn } = this;
-    this.firstSecond ??= deletedIn.keys().reduce((a, b) => Math.min(a, b), Infinity);
+    this.firstSecond ??= [...deletedIn.keys()].reduce((a, b) => Math.min(a, b), Infinity);
     const oldestDeleteAt = deleted === 0 ? null : this.firstSecond * MICROS_PER_SECOND;
     return { live, deleted, oldestDeleteAt };
   }
