@@ -6,6 +6,8 @@
  * disk. An *obstacle*, such as a member that is down, does not stop the clock, because the work
  * falls behind all the same. Once the obstacle is gone, the work gets more time, but at most one
  * more bound. Otherwise a member that keeps failing would hide work that never ends.
+ *
+ * Work that is overdue gets no more time, so its warning lasts until the work has caught up.
  */
 import type { ReplicaStats } from "../dynamo/counters.ts";
 import type { Replica } from "../dynamo/replica.ts";
@@ -139,10 +141,11 @@ export class Backlog {
     const debts: Debt[] = [];
     const judge = (work: Work, doneAt: Micros | null, boundMs: number, peer?: NodeId): void => {
       const owedAt = doneAt ?? this.startedAt ?? now;
-      const allowedMs = Math.max(ALLOWED_MS_MIN, boundMs);
-      if (now <= this.deadlineOf(work, owedAt, allowedMs * MICROS_PER_MS)) return;
-      const recentAt = now - allowedMs * MICROS_PER_MS;
-      const cause = causeOf(work, this.replica, stats, { peer, recentAt });
+      const known = this.overdue.find((debt) => debt.work === work && debt.peer === peer);
+      const allowedMs = known?.allowedMs ?? Math.max(ALLOWED_MS_MIN, boundMs);
+      const allowedUs = allowedMs * MICROS_PER_MS;
+      if (now <= (known ? owedAt + allowedUs : this.deadlineOf(work, owedAt, allowedUs))) return;
+      const cause = causeOf(work, this.replica, stats, { peer, recentAt: now - allowedUs });
       debts.push({
         work,
         ...peer && { peer },

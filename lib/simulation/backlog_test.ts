@@ -131,8 +131,9 @@ Deno.test("backlog: a forgotten pause is named, and the advice ends it", () => {
   assert.match(site.advice("repair-overdue"), /send \{"pause": false\} .* of n1\.$/);
   assert.equal(site.advice("scrub-overdue"), "As for repair-overdue.");
   site.order("n1", { pause: false });
-  site.warned.clear();
-  site.watch(130);
+  site.pass(100);
+  assert.match(site.texts("n1").join(), /scrub is overdue/, "it stays so until it has caught up");
+  site.watch(15);
   assert.deepEqual(site.texts("n1"), []);
 });
 
