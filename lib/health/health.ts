@@ -49,6 +49,7 @@ export interface MemberReport {
   /** The records on the member's disk, and how many of them are tombstones, if it knows. */
   readonly keys?: number | undefined;
   readonly deletedKeys?: number | null | undefined;
+  readonly keysMax?: number | null | undefined;
   readonly antiEntropy?: { readonly paused: boolean } | undefined;
   readonly warnings?: readonly string[] | undefined;
   /** The code of each entry of `warnings`, in the same order. */

@@ -257,12 +257,13 @@ Deno.test("health: older data fills only what is lost, and a missing disk is mer
 });
 
 Deno.test("health: a member that is full of tombstones is first advised to let them go", () => {
-  const next = (deletedKeys: number | null, others = {}, config = {}) => {
-    const full = { keys: 1_000, deletedKeys, warningCodes: ["keys-at-limit"] };
+  const next = (deletedKeys: number | null, others = {}, config = {}, keysMax = 1_000) => {
+    const full = { keys: 1_000, keysMax, deletedKeys, warningCodes: ["keys-at-limit"] };
     return findingsOf(viewWith({ n2: full, ...others }), { config: { ...ASKER.config, ...config } })
       .find(({ code }) => code === "keys-at-limit").next;
   };
   for (const few of [null, 0, 99]) match(next(few), /^Restart n2 with a higher --keys-max/);
+  match(next(100, {}, {}, 900), /^Restart n2/, "the live keys alone fill it");
   match(next(100), /^To let the tombstones go sooner, .* shorter --tombstone-grace-ms\. If that/);
   match(next(100, {}, { reapIntervalMs: 0 }), /^To let the tombstones go, .* --reap-interval-ms/);
   match(next(100, { n3: null }), /^First fix n3/);

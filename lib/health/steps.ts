@@ -50,11 +50,12 @@ const wait: Step = onceAllServe(() => "Wait, and stop no node until this has end
 /** The step for members that are short of room for keys. Tombstones need no memory, but time. */
 const makeRoom: Step = (nodes, situation) => {
   const raise = `${oneByOne(nodes)} with a higher --keys-max, and with the memory for it.`;
-  const hasTombstones = nodes.some((id) => {
-    const { keys = 0, deletedKeys } = situation.view.members.get(id) ?? {};
-    return areTombstonesMany(deletedKeys ?? 0, keys);
+  const wouldReapingHelp = nodes.some((id) => {
+    const { keys = 0, deletedKeys, keysMax } = situation.view.members.get(id) ?? {};
+    const deleted = deletedKeys ?? 0;
+    return areTombstonesMany(deleted, keys) && keys - deleted < (keysMax ?? Infinity);
   });
-  if (!hasTombstones) return `Restart ${raise}`;
+  if (!wouldReapingHelp) return `Restart ${raise}`;
   return `${reapSooner(nodes, situation)} If that is not enough, restart ${raise}`;
 };
 

@@ -10,7 +10,8 @@ export interface KnownStatus {
 
 export function statusOf(answer: StatusAnswer, before: KnownStatus | undefined): KnownStatus {
   const { uptimeMs, keys, bytesOnDisk, requests, memory, hints, peers, warnings } = answer;
-  const counts = { liveKeys: answer.liveKeys ?? null, deletedKeys: answer.deletedKeys ?? null };
+  const { liveKeys = null, deletedKeys = null, keysMax } = answer;
+  const counts = { liveKeys, deletedKeys, keysMax };
   const at = Date.now();
   const served = requests.served - (before?.status.requests.served ?? 0);
   const seconds = before === undefined ? 0 : (at - before.at) / 1_000;
