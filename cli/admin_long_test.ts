@@ -37,8 +37,9 @@ Deno.test("admin: inspects, repairs and changes a cluster", async (t) => {
       const { healthy, nodes } = await json(0, "status", "--url", urlOf("n4"));
       assert.equal(healthy, true);
       assert.equal(nodes.length, 3);
-      const { bytesOnDisk: _, ...first } = nodes[0];
-      const counts = { share: 1, keys: 1, hints: 0, warnings: [] };
+      const { bytesOnDisk: _, upkeep, ...first } = nodes[0];
+      assert.deepEqual(Object.keys(upkeep.comparedAgoMs), ["n2", "n3"]);
+      const counts = { share: 1, keys: 1, liveKeys: 1, deletedKeys: 0, hints: 0, warnings: [] };
       assert.deepEqual(first, {
         id: "n1",
         url: urlOf("n1"),
