@@ -101,7 +101,12 @@ Deno.test("backup: a cluster moves to another N, size and partitioning", async (
           await call(`${source}/kv/gone`, { method: "DELETE" });
           await writeAll(from, MANY);
           const exported = await admin(from, ["export", "--out", file, "--json"]);
-          deepEqual(JSON.parse(exported.out), { keys: 203, unreachable: [] }, exported.err);
+          deepEqual(JSON.parse(exported.out), {
+            keys: 203,
+            unreachable: [],
+            liveKeys: 202,
+            deletedKeys: 1,
+          }, exported.err);
           const text = await Deno.readTextFile(file);
 
           await t.step("a cut or damaged file writes nothing", async () => {
@@ -154,7 +159,8 @@ Deno.test("backup: a cluster moves to another N, size and partitioning", async (
           await t.step("an unreachable member is named", async () => {
             await from.kill("n3");
             const { code, out, err } = await admin(from, ["export", "--out", file, "--json"]);
-            deepEqual([code, JSON.parse(out)], [0, { keys: 203, unreachable: ["n3"] }]);
+            const counts = { keys: 203, liveKeys: 202, deletedKeys: 1 };
+            deepEqual([code, JSON.parse(out)], [0, { ...counts, unreachable: ["n3"] }]);
             match(err, /n3 was not read completely: .* is down/);
           });
 
