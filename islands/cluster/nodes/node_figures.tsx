@@ -57,7 +57,8 @@ export const NODE_FIGURES: readonly NodeFigure[] = [
   {
     name: "Keys",
     inTable: true,
-    why: "Number of keys of which it stores a copy, including deleted ones",
+    why:
+      "Number of keys of which it stores a copy, including deleted ones; select it to see how many",
     cell: ({ status }) => status === null ? UNKNOWN : formatCount(status.keys),
   },
   {
@@ -68,7 +69,6 @@ export const NODE_FIGURES: readonly NodeFigure[] = [
   },
   {
     name: "Deleted",
-    inTable: true,
     why: "Those of its keys that have only tombstones, which stay until they are reaped",
     cell: ({ status }) =>
       typeof status?.deletedKeys === "number" ? formatCount(status.deletedKeys) : UNKNOWN,
