@@ -53,7 +53,7 @@ export interface KeyPlace {
   readonly position: Position;
 }
 
-/** True if a scan that has read up to `cursor` has yet to reach the place. Null is the start. */
+/** True if `place` comes after `cursor`, by position and then by key. Null is the ring's start. */
 export function isAfter(place: KeyPlace, cursor: KeyPlace | null): boolean {
   if (cursor === null) return true;
   return place.position > cursor.position ||

@@ -4,7 +4,12 @@
  * the target, and changes in the same commit as the record.
  */
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
-import type { HintChange, KeyPlace, StoredRecord } from "../../../lib/dynamo/types/records.ts";
+import {
+  type HintChange,
+  isAfter,
+  type KeyPlace,
+  type StoredRecord,
+} from "../../../lib/dynamo/types/records.ts";
 import type { KvTable } from "./kv_table.ts";
 import type { Batch } from "./kv_writer.ts";
 import {
@@ -16,7 +21,7 @@ import {
   partsOfHint,
   positionAt,
 } from "../format/record_address.ts";
-import { inRingOrder, isAfter } from "../format/ring_order.ts";
+import { inRingOrder } from "../format/ring_order.ts";
 import type { HintScanOptions } from "../storage.ts";
 
 const NO_HINTS: ReadonlySet<Address> = new Set();

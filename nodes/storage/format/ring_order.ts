@@ -2,13 +2,7 @@
  * Sorts keys by ring position, then by key. The database orders keys with the same position by a
  * digest instead, so these rare keys have to be sorted again after reading.
  */
-import type { KeyPlace } from "../../../lib/dynamo/types/records.ts";
-
-/** True if `place` comes after `other`, by ring position and then by key. */
-export function isAfter(place: KeyPlace, other: KeyPlace): boolean {
-  if (place.position !== other.position) return place.position > other.position;
-  return place.key > other.key;
-}
+import { isAfter, type KeyPlace } from "../../../lib/dynamo/types/records.ts";
 
 /** Takes places that are sorted by position, and also sorts those with the same position by key. */
 export async function* inRingOrder<T extends KeyPlace>(

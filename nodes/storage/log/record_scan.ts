@@ -1,10 +1,9 @@
 /** Reads the records in a range of the ring, one page of results at a time. */
 import type { Position } from "../../../lib/dynamo/ring/position.ts";
-import type { KeyPlace, StoredRecord } from "../../../lib/dynamo/types/records.ts";
+import { isAfter, type KeyPlace, type StoredRecord } from "../../../lib/dynamo/types/records.ts";
 import { type Address, haveSamePosition, positionAt } from "../format/record_address.ts";
 import type { RecordLog } from "./record_log.ts";
 import { rangesOf } from "../format/record_ranges.ts";
-import { isAfter } from "../format/ring_order.ts";
 import type { ScanOptions, ScanPage, UnreadableRecord } from "../storage.ts";
 
 const BYTES_MAX = 4 * 1_048_576;
