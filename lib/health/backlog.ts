@@ -56,6 +56,8 @@ export class Backlog {
   overdue: readonly Debt[] = [];
   /** The obstacle to each kind of work, whether or not that work is overdue yet. */
   readonly obstacles = new Map<Work, string>();
+  /** The time left until reaping is overdue. It means nothing unless a tombstone is to be reaped. */
+  reapingLeftMs = 0;
   private shape: Shape | null = null;
   private startedAt: Micros | null = null;
   private updatedAt: Micros = Infinity;
@@ -144,7 +146,9 @@ export class Backlog {
       const known = this.overdue.find((debt) => debt.work === work && debt.peer === peer);
       const allowedMs = known?.allowedMs ?? Math.max(ALLOWED_MS_MIN, boundMs);
       const allowedUs = allowedMs * MICROS_PER_MS;
-      if (now <= (known ? owedAt + allowedUs : this.deadlineOf(work, owedAt, allowedUs))) return;
+      const deadline = known ? owedAt + allowedUs : this.deadlineOf(work, owedAt, allowedUs);
+      if (work === "reaping") this.reapingLeftMs = (deadline - now) / MICROS_PER_MS;
+      if (now <= deadline) return;
       const cause = causeOf(work, this.replica, stats, { peer, recentAt: now - allowedUs });
       debts.push({
         work,

@@ -29,12 +29,14 @@ export function obstacleTo(
     if (antiEntropy.paused) return "anti-entropy is paused";
     return work === "repair" ? down(coOwners) : null;
   }
-  const { config, membership, recovery, self } = replica;
+  const { config, membership, recovery, ring, self } = replica;
   if (config.reapIntervalMs === 0) return "reaping is turned off";
   const refilling = membership.peers.filter((id) => replica.isRefilling(id));
   if (recovery.status === "recovering") refilling.push(self);
-  return down(membership.peers) ?? clause(refilling, "being refilled") ??
-    (reaping.awaitsDisk ? "a disk is missing, or has returned within the grace time" : null);
+  const ofMembers = down(membership.peers) ?? clause(refilling, "being refilled");
+  if (ofMembers !== null) return ofMembers;
+  if (reaping.awaitsDisk) return "a disk is missing, or has returned within the grace time";
+  return ring.steps.length > 0 ? "the keys' ranges are moving" : null;
 }
 
 /**

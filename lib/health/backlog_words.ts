@@ -39,7 +39,7 @@ export function areTombstonesMany(deleted: number, keys: number): boolean {
  * Says when the node's tombstones will go, or what keeps them. The clause continues a sentence
  * about deleted keys, and the node must have some.
  */
-export function tombstoneOutlook({ upkeep, overdue, obstacles }: Backlog): string {
+export function tombstoneOutlook({ upkeep, overdue, obstacles, reapingLeftMs }: Backlog): string {
   const leftMs = -(upkeep.tombstonePastGraceMs ?? 0);
   const obstacle = obstacles.get("reaping");
   const debts = overdue.filter(({ work }) => work === "reaping");
@@ -50,5 +50,6 @@ export function tombstoneOutlook({ upkeep, overdue, obstacles }: Backlog): strin
   if (debts.length > 0) return `the reaping of the tombstones is overdue${because(debts)}`;
   return leftMs > 0
     ? `the tombstones begin to go in ${formatAbout(leftMs)}, when the first grace time ends`
-    : "the tombstones are being reaped as their grace times end";
+    : "the oldest tombstone is past its grace time, and is overdue unless it goes within " +
+      formatAbout(reapingLeftMs);
 }

@@ -142,7 +142,12 @@ Deno.test("backlog: comparisons that complete with failed keys do not count", ()
   site.fault({ kind: "key-limit", node: "n3" });
   site.write("put", keysOf("new"));
   site.write("delete", keysOf("new"));
-  site.watch(70);
+  site.watch(20);
+  assert.equal(
+    tombstoneOutlook(site.backlog("n1")),
+    "the oldest tombstone is past its grace time, and is overdue unless it goes within 44 s",
+  );
+  site.watch(50);
   const [repair, reaping] = site.texts("n1");
   assert.match(repair, /with n3 has .*, because some keys cannot be copied to or from n3$/);
   assert.match(reaping, /because n3 does not confirm some tombstones/);
@@ -177,6 +182,19 @@ Deno.test("backlog: restarts, a freeze, a join and an import of old tombstones r
   assert.deepEqual([...site.warned], []);
 });
 
+Deno.test("backlog: a move that cannot end is named as what keeps the tombstones", () => {
+  const site = new WatchedSite();
+  site.fault({ kind: "join", node: "s1" });
+  site.fault({ kind: "key-limit", node: "s1" });
+  site.write("delete", keysOf("gone"));
+  site.watch(70);
+  assert.notEqual(site.machine("n1").replica.stats().keys.deleted, 0);
+  assert.match(
+    tombstoneOutlook(site.backlog("n1")),
+    /stay as long as the keys' ranges are moving$/,
+  );
+});
+
 Deno.test("backlog: work that is turned off is never overdue, and keys are counted all the same", () => {
   const site = new WatchedSite({ antiEntropyIntervalMs: 0, reapIntervalMs: 0 });
   site.write("delete", keysOf("gone"));
@@ -206,4 +224,19 @@ Deno.test("backlog: after failed writes and damage, the keys are counted again",
     30,
   ]);
   assert.deepEqual(wrongCounts(site.world), []);
+});
+
+Deno.test("backlog: a failed write that reaches the disk after the new count is counted too", () => {
+  const site = new WatchedSite({ antiEntropyIntervalMs: 0, reapIntervalMs: 0 });
+  const n1 = site.machine("n1");
+  site.fault({ kind: "disk-failing", node: "n1", probability: 1, operations: "stores" });
+  site.ask("put", keysOf("late"), "n2");
+  site.end("disk-failing");
+  site.pass(5_000);
+  assert.equal(n1.replica.stats().keys.live, n1.disk.size);
+  const late = keysOf("late").find((key) => !n1.disk.peek(key));
+  n1.disk.overwrite(site.machine("n2").disk.peek(late), site.world.processes.diskWatcher(n1));
+  site.write("put", ["next"]);
+  site.pass(5_000);
+  assert.equal(n1.replica.stats().keys.live, n1.disk.size);
 });
