@@ -10,6 +10,7 @@
  * Work that is overdue gets no more time, so its warning lasts until the work has caught up.
  */
 import type { ReplicaStats } from "../dynamo/counters.ts";
+import { sharesOf } from "../dynamo/membership/membership_plan.ts";
 import type { Replica } from "../dynamo/replica.ts";
 import type { Ring } from "../dynamo/ring/ring.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../dynamo/types/ids.ts";
@@ -190,21 +191,9 @@ export class Backlog {
 }
 
 function shapeOf(ring: Ring, self: NodeId): Shape {
-  const shares = new Map<NodeId, number>();
-  for (const range of ring.ranges) {
-    for (const id of ring.primaries(range)) {
-      shares.set(id, (shares.get(id) ?? 0) + ring.shareOf(range));
-    }
-  }
-  const own = ring.rangesOf(self);
-  const owners = new Set(own.flatMap((range) => ring.primaries(range)));
-  const largest = own.length === 0
-    ? 1
-    : Math.max(...shares.values()) / (shares.get(self) as number);
-  return {
-    ring,
-    ranges: own.length,
-    coOwners: [...owners].filter((id) => id !== self).sort(),
-    largest,
-  };
+  const shares = sharesOf(ring);
+  const { ranges = 0, share = 0 } = shares[self] ?? {};
+  const most = Math.max(...Object.values(shares).map((each) => each.share));
+  const largest = ranges === 0 ? 1 : most / share;
+  return { ring, ranges, coOwners: ring.coOwnersOf(self).sort(), largest };
 }

@@ -392,7 +392,7 @@ function movesBetween(before: Ring, after: Ring): RangeMove[] {
   });
 }
 
-function sharesOf(ring: Ring): Record<NodeId, NodeShare> {
+export function sharesOf(ring: Ring): Record<NodeId, NodeShare> {
   const shares: Record<NodeId, { tokens: number; ranges: number; share: number }> = {};
   const of = (id: NodeId) => shares[id] ??= { tokens: 0, ranges: 0, share: 0 };
   for (const { id } of ring.state.members) of(id);

@@ -203,6 +203,12 @@ export class Ring {
     return [...this.rangesByOwner.get(node) ?? []];
   }
 
+  /** Returns the other owners of the node's ranges. */
+  coOwnersOf(node: NodeId): NodeId[] {
+    const owners = new Set(this.rangesOf(node).flatMap((range) => this.primaries(range)));
+    return [...owners].filter((id) => id !== node);
+  }
+
   range(index: number): Range {
     const next = (index + 1) % this.starts.length;
     return {

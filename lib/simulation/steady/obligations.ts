@@ -161,7 +161,7 @@ function nameOf({ key, siblings }: StoredRecord): string {
 function comparisonsDue(world: World): string[] {
   return activeReplicasOf(world.machines).flatMap((replica) => {
     const { last } = replica.stats().antiEntropy;
-    return coOwnersOf(replica).map((peer) => {
+    return replica.ring.coOwnersOf(replica.self).map((peer) => {
       const report = last[peer];
       const isGood = report?.completed === true && report.keysFailed === 0;
       const since = isGood ? ` since ${report.startedAt} µs by its clock` : "";
@@ -185,11 +185,6 @@ function countsUnsaved(world: World): string[] {
   );
 }
 
-function coOwnersOf({ self, ring }: Replica): string[] {
-  const owners = new Set(ring.rangesOf(self).flatMap((range) => ring.primaries(range)));
-  return [...owners].filter((id) => id !== self);
-}
-
 /** Returns the largest numbers that any member has. */
 function sizeOf(world: World): bounds.NodeSize {
   const members = activeReplicasOf(world.machines);
@@ -197,7 +192,7 @@ function sizeOf(world: World): bounds.NodeSize {
   return {
     keys: most(({ self }) => world.machine(world.indexOf(self)).disk.size),
     ranges: most(({ self, ring }) => ring.rangesOf(self).length),
-    coOwners: most((replica) => coOwnersOf(replica).length),
+    coOwners: most(({ self, ring }) => ring.coOwnersOf(self).length),
     peers: members.length - 1,
   };
 }
