@@ -393,8 +393,12 @@ function movesBetween(before: Ring, after: Ring): RangeMove[] {
 }
 
 export function sharesOf(ring: Ring): Record<NodeId, NodeShare> {
-  const shares: Record<NodeId, { tokens: number; ranges: number; share: number }> = {};
-  const of = (id: NodeId) => shares[id] ??= { tokens: 0, ranges: 0, share: 0 };
+  const shares = new Map<NodeId, { tokens: number; ranges: number; share: number }>();
+  const of = (id: NodeId) => {
+    const share = shares.get(id) ?? { tokens: 0, ranges: 0, share: 0 };
+    shares.set(id, share);
+    return share;
+  };
   for (const { id } of ring.state.members) of(id);
   for (const { owner } of ring.state.tokens) of(owner).tokens++;
   for (const range of ring.ranges) {
@@ -403,5 +407,5 @@ export function sharesOf(ring: Ring): Record<NodeId, NodeShare> {
       of(id).share += ring.shareOf(range);
     }
   }
-  return shares;
+  return Object.fromEntries(shares);
 }

@@ -9,7 +9,7 @@ import { type ClusterConfig, clusterConfig } from "../types/config.ts";
 import type { Member } from "../types/ids.ts";
 import type { MembershipAct } from "../types/membership_plan.ts";
 import { Membership } from "./membership.ts";
-import { amendment, draftOf } from "./membership_plan.ts";
+import { amendment, draftOf, sharesOf } from "./membership_plan.ts";
 
 const memberOf = (id: string) => ({ id, url: `http://${id}`, weight: 1 });
 
@@ -232,4 +232,9 @@ Deno.test("plan: a removal that names no new directory wins over later changes o
     membership.merge(draft(membership, { kind: "join", member: memberOf("n2") }).change);
     assert.equal(membership.memberStatus("n2"), "member", "a join that knows of the removal wins");
   }
+});
+
+Deno.test("plan: a member has its share even if every object has a property of that name", () => {
+  const { ring } = clusterOf(["n1", "n2", "constructor"].map(memberOf), {});
+  assert.deepEqual(Object.values(sharesOf(ring)).map(({ share }) => share), [1, 1, 1]);
 });
