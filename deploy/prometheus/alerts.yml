@@ -124,7 +124,7 @@ groups:
             {{ with query (print "dynamo_held_back{work='reaping'} and on (job, instance) dynamo_keys" $node) -}}
             Their tombstones stay, because {{ first . | label "cause" }}.
             {{- else }}{{ with query (print "-dynamo_tombstone_past_grace_seconds" $node " > 0") -}}
-            Their tombstones begin to go in {{ first . | value | humanizeDuration }}.
+            Their tombstones begin to go in {{ first . | value | humanizeDuration }} at the earliest.
             {{- else -}}
             The grace time of the oldest has ended.
             {{- end }}{{ end }}

@@ -511,7 +511,8 @@ tests:
             exp_annotations:
               summary: "The node refuses new keys. Run admin status."
               description: >-
-                Deleted keys count too, and it has 100. Their tombstones begin to go in 2h 0m 0s.
+                Deleted keys count too, and it has 100. Their tombstones begin to go in 2h 0m 0s at the
+                earliest.
           - exp_labels: { instance: b, severity: critical }
             exp_annotations:
               summary: "The node refuses new keys. Run admin status."

@@ -48,8 +48,6 @@ export function tombstoneOutlook({ upkeep, overdue, obstacles, reapingLeftMs }: 
     return `the tombstones stay as long as ${obstacle}${grace}`;
   }
   if (debts.length > 0) return `the reaping of the tombstones is overdue${because(debts)}`;
-  return leftMs > 0
-    ? `the tombstones begin to go in ${formatAbout(leftMs)}, when the first grace time ends`
-    : "the oldest tombstone is past its grace time, and is overdue unless it goes within " +
-      formatAbout(reapingLeftMs);
+  const grace = leftMs > 0 ? `has ${formatAbout(leftMs)} of grace left` : "is past its grace time";
+  return `the oldest tombstone ${grace}, and should be gone within ${formatAbout(reapingLeftMs)}`;
 }

@@ -265,6 +265,8 @@ Deno.test("health: a member that is full of tombstones is first advised to let t
   for (const few of [null, 0, 99]) match(next(few), /^Restart n2 with a higher --keys-max/);
   match(next(100, {}, {}, 900), /^Restart n2/, "the live keys alone fill it");
   match(next(100), /^To let the tombstones go sooner, .* shorter --tombstone-grace-ms\. If that/);
+  const rarely = { tombstoneGraceMs: 5_000, reapIntervalMs: 600_000 };
+  match(next(100, {}, rarely), /^To let the tombstones go sooner, .* shorter --reap-interval-ms\./);
   match(next(100, {}, { reapIntervalMs: 0 }), /^To let the tombstones go, .* --reap-interval-ms/);
   match(next(100, { n3: null }), /^First fix n3/);
   match(next(100, { n3: { warningCodes: ["reaping-overdue"] } }), /^First see reaping-overdue/);

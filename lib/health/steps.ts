@@ -63,9 +63,13 @@ const reapSooner: Step = (nodes, situation) => {
   const others = situation.outOfService.filter((id) => !nodes.includes(id));
   if (others.length > 0) return fixFirst(others);
   if (situation.warnings(["reaping-overdue"]).length > 0) return "First see reaping-overdue.";
-  const isOff = situation.asker.config.reapIntervalMs === 0;
-  return `To let the tombstones go${isOff ? "" : " sooner"}, restart all members, one at a time, ` +
-    `with a ${isOff ? "--reap-interval-ms above 0" : "shorter --tombstone-grace-ms"}.`;
+  const { reapIntervalMs, tombstoneGraceMs } = situation.asker.config;
+  const restart = "restart all members, one at a time, with a";
+  if (reapIntervalMs === 0) {
+    return `To let the tombstones go, ${restart} --reap-interval-ms above 0.`;
+  }
+  const longer = reapIntervalMs > tombstoneGraceMs ? "--reap-interval-ms" : "--tombstone-grace-ms";
+  return `To let the tombstones go sooner, ${restart} shorter ${longer}.`;
 };
 
 /** Wraps the step for overdue work, which an operator's pause of anti-entropy may explain. */

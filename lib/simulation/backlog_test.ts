@@ -145,7 +145,7 @@ Deno.test("backlog: comparisons that complete with failed keys do not count", ()
   site.watch(20);
   assert.equal(
     tombstoneOutlook(site.backlog("n1")),
-    "the oldest tombstone is past its grace time, and is overdue unless it goes within 44 s",
+    "the oldest tombstone is past its grace time, and should be gone within 44 s",
   );
   site.watch(50);
   const [repair, reaping] = site.texts("n1");

@@ -63,7 +63,8 @@ inDirectory.test("key limit: the refusal and the warning say if deleted keys fil
     await until("the count ends", async () => (await ask(node, "GET", "/status")).body.liveKeys);
     const { keys, liveKeys, deletedKeys, warnings } = (await ask(node, "GET", "/status")).body;
     assert.deepEqual([keys, liveKeys, deletedKeys], [10, 2, 8]);
-    const cause = /it has 8 deleted and 2 live, and the tombstones begin to go in 2[34] h/;
+    const cause =
+      /8 deleted and 2 live, and the oldest tombstone has 2[34] h.* gone within 2[45] h/;
     assert.match(warnings[0], cause);
     assert.match((await ask(node, "PUT", "/kv/new")).body.detail, cause);
   } finally {
