@@ -14,6 +14,10 @@ if [[ ! $patience =~ ^[1-9][0-9]*$ ]]; then
   echo "PATIENCE_SECONDS must be a whole number above 0: it is '$patience'" >&2
   exit 2
 fi
+# A call that hangs must not outlast the patience. macOS has no `timeout`.
+if timeout --foreground --verbose 9 true 2> /dev/null; then
+  kubectl=(timeout --foreground --verbose "$patience" "${kubectl[@]}")
+fi
 
 # Prints a line for the StatefulSet, and then one for each pod, the highest name first.
 look() {
@@ -47,7 +51,7 @@ replace_if_safe() {
 }
 
 wait_for() {
-  if ((SECONDS - progress_at > patience)); then
+  if ((SECONDS - progress_at >= patience)); then
     echo "Gave up after $patience s of waiting for $1" >&2
     exit 1
   fi
@@ -56,24 +60,27 @@ wait_for() {
   sleep 2
 }
 
-state='' awaited='' changed_at=0 progress_at=$SECONDS
+state='' awaited='' unready_at_start='' changed_at=0 progress_at=$SECONDS
 while true; do
   earlier=$state
-  state=$(look)
+  state=$(look) || exit 1
   [[ $state == "$earlier" ]] || changed_at=$SECONDS
-  # `down`, `unready` and `outdated` each name a pod that does not have the latest template.
-  down='' unready='' outdated='' ready_pods='' missing='' count=0
+  # The first four each name a pod that does not have the latest template. A `fallen` pod has gone
+  # down since the start. It may come back by itself, but not with a template that does not work.
+  down='' fallen='' unready='' outdated='' ready_pods='' missing='' count=0
   {
     IFS='|' read -r strategy generation observed latest replicas min_ready
-    while IFS='|' read -r pod revision ending running ready _; do
+    while IFS='|' read -r pod revision ending running ready _ uid; do
       count=$((count + 1))
+      [[ -n $earlier || $ready == True ]] || unready_at_start+=" $uid "
       if [[ -n $ending ]]; then missing="$pod to end"
       elif [[ $ready == True ]]; then
         ready_pods+=" $pod"
         [[ $revision == "$latest" ]] || outdated=${outdated:-$pod}
       elif [[ $revision == "$latest" ]]; then missing="$pod to be ready; see its log and events"
       elif [[ -n $running ]]; then unready=$pod
-      else down=$pod
+      elif [[ $unready_at_start == *" $uid "* ]]; then down=$pod
+      else fallen=$pod
       fi
     done
   } <<< "$state"
@@ -86,6 +93,7 @@ while true; do
   elif [[ -n $unready ]]; then replace_if_safe "$unready"
   elif [[ -n $missing ]]; then wait_for "$missing"
   elif ((count != replicas)); then wait_for "$replicas pods: there are $count"
+  elif [[ -n $fallen ]]; then replace "$fallen" "it is down."
   elif ((SECONDS - changed_at <= ${min_ready:-0})); then
     wait_for "all pods to stay ready for ${min_ready:-0} s"
   elif [[ -n $outdated ]]; then replace_if_safe "$outdated"
