@@ -108,7 +108,8 @@ export const NO_ANSWER: Finding = {
   text: "no member answers at the given addresses.",
   next:
     "Give --url another member. If all are down, start them on their own disks: on empty ones " +
-    "they would found a new cluster without keys. If one refuses to start, do what its log says.",
+    "they wait if they have --cluster-id, and else found a new cluster without keys. If one " +
+    "waits or refuses to start, do what its log says.",
   grave: true,
 };
 

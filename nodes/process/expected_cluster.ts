@@ -17,6 +17,7 @@ import {
   chooseCluster,
   type ClusterAnswer,
   type ClusterView,
+  membershipIn,
   ownCluster,
   type PeerAnswer,
   type StartFacts,
@@ -27,6 +28,15 @@ const FLAG = "--cluster-id (DYNAMO_CLUSTER_ID)";
 
 function hasId({ initialConfig, state }: ClusterView, clusterId: string): boolean {
   return clusterIdsOf(initialConfig, state).includes(clusterId);
+}
+
+/**
+ * True if the cluster lists the node, but has met no disk of it. An initial configuration without
+ * data ids gives the same id to every founding, so this may be a second cluster on empty disks.
+ */
+function hasNeverMet(view: ClusterView, id: NodeId): boolean {
+  const membership = membershipIn(view, id);
+  return membership.isActive(id) && membership.entry(id)?.member.dataId === undefined;
 }
 
 /** Returns the answers that come from the cluster with this id. */
@@ -95,9 +105,10 @@ export function chooseExpected(facts: StartFacts, id: NodeId, clusterId: string)
         `the id '${clusterId}'. Give ${JOIN_FLAGS} while a member runs`,
     );
   }
-  const ours = answersOf(clusterId, [...answers, ...callers]);
+  const all = [...answers, ...callers];
+  const ours = answersOf(clusterId, all).filter((answer) => !hasNeverMet(answer, id));
   const [first] = ours;
-  if (first === undefined) return waitingFor(clusterId, [...answers, ...callers]);
+  if (first === undefined) return waitingFor(clusterId, id, all, file !== undefined);
   if (file !== undefined && !belongsTo({ ...disk, initialConfig: file }, first)) {
     throw new ConfigError(
       `Cannot start '${id}': --initial-config ${flags.initialConfig} does not describe the cluster ` +
@@ -120,9 +131,18 @@ export function chooseExpected(facts: StartFacts, id: NodeId, clusterId: string)
   };
 }
 
-function waitingFor(clusterId: string, answers: readonly PeerAnswer[]): Wait {
+function waitingFor(
+  clusterId: string,
+  id: NodeId,
+  answers: readonly PeerAnswer[],
+  hasFile: boolean,
+): Wait {
   const heard = answers.map((answer) => {
     if (answer.kind !== "cluster") return `${answer.url} (${answer.reason})`;
+    if (hasId(answer, clusterId)) {
+      return `${answer.url} (it has met no disk of '${id}', so its own may be empty too; if ` +
+        `'${id}' has never run, start it once without --cluster-id)`;
+    }
     return `${answer.url} (its cluster has the id '${clusterIdsOf(answer.initialConfig)[0]}')`;
   });
   const asked = heard.length === 0
@@ -132,7 +152,8 @@ function waitingFor(clusterId: string, answers: readonly PeerAnswer[]): Wait {
     reason:
       `waiting for a running member of the cluster with the id '${clusterId}', as the store ` +
       `is empty. ${asked}. If a volume is missing, stop the node and mount it. To found a new ` +
-      `cluster instead, start the nodes without ${FLAG}`,
+      `cluster instead, start the nodes without ${FLAG}` +
+      (hasFile ? ', and with a file that has another "cluster" and no "dataId"' : ""),
     topic: answers.map(({ url, kind }) => `${url} ${kind}`).join(),
   };
 }

@@ -3,6 +3,7 @@ import { equal, match, ok, throws } from "node:assert/strict";
 import { SETTLED } from "../../lib/dynamo/types/boot.ts";
 import { parseFlags, readFlags } from "../config/flags.ts";
 import { givenFlags } from "../config/given_flags.ts";
+import { clusterIdsOf } from "../host/node_identity.ts";
 import { reactToClaim } from "./claims.ts";
 import type { ClusterAnswer, PeerAnswer, StartFacts } from "./cluster_choice.ts";
 import type { DiskMemory } from "./disk_memory.ts";
@@ -78,6 +79,20 @@ Deno.test("an empty disk is refused for the file of another cluster, or an open 
   match(outcome(`--cluster-id ours ${FILE}`, empty("new"), facts), /^refuse: .* does not describe/);
   const open = outcome("--cluster-id ours --host 0.0.0.0", empty("new"), { hasSecret: false });
   match(open, /^refuse: .* without a secret/);
+});
+
+Deno.test("a file's id is not enough: the member must have met a disk of the empty node", () => {
+  const members = OURS.initialConfig.members.map(({ dataId: _, ...member }) => member);
+  const file = { ...OURS.initialConfig, members };
+  const [id] = clusterIdsOf(file);
+  const start = (state?: object) =>
+    outcome(`--id n2 --cluster-id ${id} ${FILE}`, empty("new"), {
+      file,
+      answers: [{ kind: "cluster", url: at(3), initialConfig: file, state }],
+    });
+  match(start(), /^wait: .* \(it has met no disk of 'n2'.* another "cluster" and no "dataId"/);
+  const entry = { member: { ...members[1], dataId: "old" }, memberStatus: "member", version: 3 };
+  match(start({ members: [entry], tokens: [], registers: [] }), /^member/);
 });
 
 Deno.test("a disk of the cluster waits for nobody, and keeps even an unused cluster", () => {

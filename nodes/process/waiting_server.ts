@@ -90,7 +90,8 @@ export async function openWaitingServer(
   const { clusterId } = flags;
   const detail = clusterId === undefined
     ? NO_CLUSTER
-    : `the node's store is empty, and it waits for a member of the cluster with the id ${clusterId}`;
+    : `the node's store is empty, and it waits for a member of the cluster with the id ` +
+      `${clusterId} (check --cluster-id, and see the node's log)`;
   // Under `--cluster-id` the callers are not why the node waits, so their advice would be wrong.
   const logCallers = () => {
     if (server.callers.length === 0 || clusterId !== undefined) return;
