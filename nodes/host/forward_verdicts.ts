@@ -22,7 +22,7 @@ export class ForwardVerdicts {
     const known = this.verdicts.get(requestId);
     if (known !== undefined) return known;
     const { readiness, keyLimit } = this.node;
-    const why = readiness.whyRefused("writes", request.w);
+    const why = readiness.whyRefused("writes", request);
     // With this code, the sender tries the next owner, whatever its release.
     const verdict = why === null ? keyLimit.refusalOf(request) : refusal("recovering", why);
     this.verdicts.set(requestId, verdict);

@@ -50,12 +50,15 @@ interface Unready {
 const REQUEST_KINDS = ["keys", "writes", "operations", "exports", "peers"] as const;
 type RequestKind = typeof REQUEST_KINDS[number];
 
+/** The quorums that a write has asked for, in place of the node's defaults. */
+type WriteQuorums = Partial<Pick<ClusterConfig, "w" | "pw">>;
+
 interface Reason {
   readonly title: string;
   /** The mildest form of `/ready` that fails. If `plain` fails, so does `quorum`. */
   readonly fails: "plain" | "quorum";
   readonly refuses: readonly RequestKind[];
-  /** Returns the detail while the reason holds for a write quorum of `w`, and otherwise null. */
+  /** Returns the detail while the reason holds for `w` acknowledgements, and otherwise null. */
   readonly why: (node: OwnNode, w: number) => string | null;
 }
 
@@ -183,12 +186,9 @@ export class Readiness {
 
   constructor(private readonly node: OwnNode) {}
 
-  /**
-   * Returns the reason why the node refuses requests of this kind; null if it serves them. `w` is a
-   * write's own W, if it has one.
-   */
-  whyRefused(kind: RequestKind, w?: number): string | null {
-    return this.firstOf(REFUSING.get(kind) ?? [], w)?.detail ?? null;
+  /** Returns the reason why the node refuses requests of this kind; null if it serves them. */
+  whyRefused(kind: RequestKind, write?: WriteQuorums): string | null {
+    return this.firstOf(REFUSING.get(kind) ?? [], write)?.detail ?? null;
   }
 
   /** `/ready`: the fault for which clients should prefer other nodes; null if the node has none. */
@@ -231,7 +231,9 @@ export class Readiness {
     return this.node.reachability.poll(() => peersToCall(this.node));
   }
 
-  private firstOf(reasons: readonly Reason[], w: number = this.node.config.w): Unready | null {
+  private firstOf(reasons: readonly Reason[], write?: WriteQuorums): Unready | null {
+    const { config } = this.node;
+    const w = Math.max(write?.w ?? config.w, write?.pw ?? config.pw);
     for (const { title, why } of reasons) {
       const detail = why(this.node, w);
       if (detail !== null) return { title, detail };

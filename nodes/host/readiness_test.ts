@@ -52,9 +52,9 @@ function serve(initialConfig, store, { id, url }) {
       service.useCredentials(secret, undefined);
     },
     untilRefusing: (w) =>
-      until("it refuses", () => service.readiness.whyRefused("writes", w) !== null),
+      until("it refuses", () => service.readiness.whyRefused("writes", { w }) !== null),
     untilTaking: (w) =>
-      until("it takes writes", () => service.readiness.whyRefused("writes", w) === null),
+      until("it takes writes", () => service.readiness.whyRefused("writes", { w }) === null),
     async close() {
       if (service.isClosed) return;
       await service.close();
@@ -104,7 +104,8 @@ Deno.test("a node with the wrong secret stores no write, and the client takes it
     await n3.untilRefusing();
     const refused = await n3.put("k");
     isRefused(refused);
-    match(refused.detail, /W=2 .* only 1 member: .* n1, n2 .* another secret/);
+    match(refused.detail, /need 2 .* only 1 member: .* n1, n2 .* another secret/);
+    isRefused(await n3.put("k?w=1&pw=2"));
     isRefused(await (await n3.send("/kv/read", { method: "DELETE" })).json());
     const body = [
       { method: "put", key: "k", value: "v" },

@@ -97,8 +97,12 @@ export class Refusals {
     const left = peerIds.length - refusing.length + (isMember ? 1 : 0);
     const [first] = refusing.flatMap((id) => this.of(id) ?? []);
     if (first === undefined || left >= w) return null;
-    return `the node refuses writes with W=${w} as it can use only ${plural(left, "member")}: ` +
-      `its calls to ${refusing.join(", ")} are refused: ${describe(first)}`;
+    return `the node refuses writes that need ${
+      plural(w, "acknowledgement")
+    }, as it can use only ` +
+      `${plural(left, "member")}: its calls to ${refusing.join(", ")} are refused: ${
+        describe(first)
+      }`;
   }
 
   /**

@@ -223,7 +223,7 @@ export class KvHandlers {
     asked: KeyRequest,
     request: ClientRequest,
   ): Promise<HttpAnswer> {
-    const notReady = this.service.readiness.whyRefused("writes", request.w);
+    const notReady = this.service.readiness.whyRefused("writes", request);
     if (notReady !== null) return problemAnswer("not-ready", notReady);
     return keyAnswer(source, asked, await this.ask(request), this.answerOptions);
   }
