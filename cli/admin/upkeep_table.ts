@@ -1,7 +1,7 @@
 /** The second table of `admin status`: what each member holds, and how far its upkeep has got. */
 import type { Upkeep } from "../../lib/health/backlog.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
-import { formatAbout, formatCount, formatDuration } from "../../lib/text/format.ts";
+import { formatCount, formatDuration } from "../../lib/text/format.ts";
 import { table } from "./output.ts";
 
 const COLUMNS = ["NODE", "LIVE", "DELETED", "OLDEST TOMBSTONE", "COMPARED", "SCRUBBED"];
@@ -14,7 +14,7 @@ export function upkeepLines(members: readonly NodeStatus[]): string[] {
     return [[
       id,
       ...[liveKeys, deletedKeys].map((count) => count === null ? "counting" : formatCount(count)),
-      oldestTombstone(upkeep, config.reapIntervalMs !== 0),
+      deletedKeys === null ? "counting" : oldestTombstone(upkeep, config.reapIntervalMs !== 0),
       hasTrees ? oldestComparison(upkeep) : "off",
       hasTrees && config.scrubIntervalMs !== 0 ? ago(upkeep.scrubbedAgoMs) : "off",
     ]];
@@ -26,7 +26,7 @@ function oldestTombstone({ tombstonePastGraceMs: pastMs }: Upkeep, isReaping: bo
   if (pastMs === null) return "-";
   if (!isReaping) return "reaping is off";
   return pastMs < 0
-    ? `${formatAbout(-pastMs)} of grace left`
+    ? `${formatDuration(-pastMs)} of grace left`
     : `${formatDuration(pastMs)} past grace`;
 }
 

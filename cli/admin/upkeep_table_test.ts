@@ -24,7 +24,7 @@ Deno.test("status: the second table tells an unknown, an absent and a switched-o
     "0 s ago",
   ]);
   deepEqual(
-    row(counts, { comparedAgoMs: { ...comparedAgoMs, n4: null }, tombstonePastGraceMs: -5_000 }),
+    row(counts, { comparedAgoMs: { ...comparedAgoMs, n4: null }, tombstonePastGraceMs: -5_900 }),
     [
       "0",
       "1,000",
@@ -36,7 +36,7 @@ Deno.test("status: the second table tells an unknown, an absent and a switched-o
   deepEqual(row({ liveKeys: null, deletedKeys: null }, {}), [
     "counting",
     "counting",
-    "-",
+    "counting",
     "-",
     "not yet",
   ]);

@@ -15,7 +15,14 @@ import type { Replica } from "../dynamo/replica.ts";
 import type { Ring } from "../dynamo/ring/ring.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../dynamo/types/ids.ts";
 import { KNOBS, type Knobs } from "../dynamo/types/knobs.ts";
-import { causeOf, obstacleTo, type Work, WORKS } from "./backlog_causes.ts";
+import {
+  inPastTense,
+  objectionIn,
+  obstacleTo,
+  treeTroubleIn,
+  type Work,
+  WORKS,
+} from "./backlog_causes.ts";
 import { type NodeSize, reapingMs, repairMs, scrubMs } from "./time_bounds.ts";
 
 /** Work is never overdue sooner than this, so that short intervals leave time for a restart. */
@@ -43,6 +50,12 @@ export interface Upkeep {
   readonly tombstonePastGraceMs: number | null;
 }
 
+/** What the backlog needs to know of the node's store. */
+interface Store {
+  count(): number;
+  readonly failure: string | null;
+}
+
 /** What the bounds need to know of the ring. */
 interface Shape {
   readonly ring: Ring;
@@ -57,14 +70,18 @@ export class Backlog {
   overdue: readonly Debt[] = [];
   /** The obstacle to each kind of work, whether or not that work is overdue yet. */
   readonly obstacles = new Map<Work, string>();
-  /** The time left until reaping is overdue. It means nothing unless a tombstone is to be reaped. */
-  reapingLeftMs = 0;
+  /**
+   * The time left until reaping is overdue, and what has held the oldest tombstone back since its
+   * grace time. Both mean nothing unless a tombstone is to be reaped.
+   */
+  reaping: { leftMs: number; objection: string | null } = { leftMs: 0, objection: null };
   private shape: Shape | null = null;
   private startedAt: Micros | null = null;
   private updatedAt: Micros = Infinity;
   /** The last time at which ranges were moving or a disk was being refilled, or else the start. */
   private movedAt: Micros = 0;
-  private readonly obstructedAt = new Map<Work, Micros>();
+  private readonly lastObstacles = new Map<Work, { cause: string; at: Micros }>();
+  private isStoreFailing = false;
   /** The most keys that the node has had. The bounds must not shrink while tombstones go. */
   private keysMax = 0;
   /** For each co-owner: its last good comparison, and the node's `keysDiffering` at that time. */
@@ -74,11 +91,12 @@ export class Backlog {
 
   constructor(private readonly replica: Replica, private readonly knobs: Knobs = KNOBS) {}
 
-  /** Brings the public fields up to date. Call it every second. `keys` counts the disk's records. */
-  update(now: Micros, keys: number): this {
+  /** Brings the public fields up to date. Call it every second. */
+  update(now: Micros, store: Store): this {
     const stats = this.replica.stats();
     this.startedAt ??= now;
-    this.keysMax = Math.max(this.keysMax, keys);
+    this.keysMax = Math.max(this.keysMax, store.count());
+    this.isStoreFailing = store.failure !== null;
     const shape = this.followRing(now);
     this.followWork(now, shape, stats);
     const agoMs = (at: Micros | null): number | null =>
@@ -86,7 +104,7 @@ export class Backlog {
     this.upkeep = {
       comparedAgoMs: Object.fromEntries([...this.compared].map(([id, { at }]) => [id, agoMs(at)])),
       scrubbedAgoMs: agoMs(stats.antiEntropy.scrubbedAt),
-      tombstonePastGraceMs: agoMs(this.graceEndOf(stats)),
+      tombstonePastGraceMs: stats.keys && agoMs(this.graceEnd),
     };
     this.overdue = this.debts(now, shape, stats);
     return this;
@@ -111,7 +129,8 @@ export class Backlog {
       const obstacle = obstacleTo(work, this.replica, stats, coOwners);
       if (obstacle === null) this.obstacles.delete(work);
       else this.obstacles.set(work, obstacle);
-      if (obstacle !== null || wasFrozen) this.obstructedAt.set(work, now);
+      const cause = obstacle ?? (wasFrozen ? "the node is frozen" : null);
+      if (cause !== null) this.lastObstacles.set(work, { cause, at: now });
     }
     const isOn = this.replica.config.antiEntropyIntervalMs !== 0;
     this.compared = new Map((isOn ? coOwners : []).map((peer) => {
@@ -125,10 +144,10 @@ export class Backlog {
     this.oldest = { deleteAt, arrivedAt };
   }
 
-  /** Returns when the grace time of the oldest tombstone ends; null if none is known. */
-  private graceEndOf({ keys }: ReplicaStats): Micros | null {
-    const deleteAt = keys?.oldestDeleteAt ?? null;
-    return deleteAt === null
+  /** When the grace time of the oldest tombstone of the last count ends; null if it found none. */
+  private get graceEnd(): Micros | null {
+    const { deleteAt } = this.oldest;
+    return deleteAt === Infinity
       ? null
       : deleteAt + this.replica.config.tombstoneGraceMs * MICROS_PER_MS;
   }
@@ -148,15 +167,17 @@ export class Backlog {
       const allowedMs = known?.allowedMs ?? Math.max(ALLOWED_MS_MIN, boundMs);
       const allowedUs = allowedMs * MICROS_PER_MS;
       const deadline = known ? owedAt + allowedUs : this.deadlineOf(work, owedAt, allowedUs);
-      if (work === "reaping") this.reapingLeftMs = (deadline - now) / MICROS_PER_MS;
+      if (work === "reaping") {
+        const objection = objectionIn(stats, this.since(work, owedAt));
+        this.reaping = { leftMs: (deadline - now) / MICROS_PER_MS, objection };
+      }
       if (now <= deadline) return;
-      const cause = causeOf(work, this.replica, stats, { peer, recentAt: now - allowedUs });
       debts.push({
         work,
         ...peer && { peer },
         behindMs: (now - owedAt) / MICROS_PER_MS,
         allowedMs,
-        cause,
+        cause: this.causeOf(work, stats, now - allowedUs, peer),
       });
     };
     // The node cannot know how many copies are missing. What delays its comparisons are the
@@ -170,8 +191,10 @@ export class Backlog {
     if (config.antiEntropyIntervalMs !== 0 && config.scrubIntervalMs !== 0 && ranges > 0) {
       judge("scrub", stats.antiEntropy.scrubbedAt, scrubMs(config, size, knobs));
     }
-    const graceEnd = this.graceEndOf(stats);
-    if (config.reapIntervalMs !== 0 && graceEnd !== null) {
+    // While the keys are counted again, overdue reaping stays so, but no reaping becomes overdue.
+    const isKnown = stats.keys !== null || this.overdue.some(({ work }) => work === "reaping");
+    const { graceEnd } = this;
+    if (config.reapIntervalMs !== 0 && graceEnd !== null && isKnown) {
       // A key's first owner reaps its tombstone, and may have the largest disk to search.
       const reaper = { ...size, keys: keys * largest };
       judge(
@@ -183,10 +206,28 @@ export class Backlog {
     return debts;
   }
 
+  /** Returns the best explanation for overdue work. What happened before `from` explains nothing. */
+  private causeOf(work: Work, stats: ReplicaStats, from: Micros, peer?: NodeId): string | null {
+    const last = this.lastObstacles.get(work);
+    const isCatchingUp = !this.obstacles.has(work) && last !== undefined && last.at >= from;
+    return obstacleTo(work, this.replica, stats, peer === undefined ? [] : [peer]) ??
+      (work === "reaping"
+        ? objectionIn(stats, this.since(work, from))
+        : treeTroubleIn(stats, peer)) ??
+      (this.isStoreFailing ? "the node's disk fails or is full" : null) ??
+      (isCatchingUp ? inPastTense(last.cause) : null) ??
+      (stats.isDiskBusy ? "the node's disk is slow" : null);
+  }
+
+  /** Returns `from`, or the end of the last obstacle to the work if that is later. */
+  private since(work: Work, from: Micros): Micros {
+    return Math.max(from, this.lastObstacles.get(work)?.at ?? from);
+  }
+
   private deadlineOf(work: Work, owedAt: Micros, allowedUs: Micros): Micros {
     const from = Math.max(owedAt, this.movedAt, work === "reaping" ? this.oldest.arrivedAt : 0);
-    const clearedAt = this.obstacles.has(work) ? from : this.obstructedAt.get(work) ?? from;
-    return Math.min(Math.max(from, clearedAt), from + allowedUs) + allowedUs;
+    const clearedAt = this.obstacles.has(work) ? from : this.since(work, from);
+    return Math.min(clearedAt, from + allowedUs) + allowedUs;
   }
 }
 

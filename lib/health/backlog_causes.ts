@@ -24,7 +24,7 @@ export function obstacleTo(
   coOwners: readonly NodeId[],
 ): string | null {
   const down = (ids: readonly NodeId[]): string | null =>
-    clause(ids.filter((id) => peers[id]?.up === false), "down");
+    clause(ids.filter((id) => peers[id]?.up === false), "down or cut off");
   if (work !== "reaping") {
     if (antiEntropy.paused) return "anti-entropy is paused";
     return work === "repair" ? down(coOwners) : null;
@@ -39,31 +39,28 @@ export function obstacleTo(
   return ring.steps.length > 0 ? "the keys' ranges are moving" : null;
 }
 
-/**
- * Returns the best explanation for overdue work; null if the node has none. `peer` is the co-owner
- * of an overdue comparison, and what happened before `recentAt` explains nothing.
- */
-export function causeOf(
-  work: Work,
-  replica: Replica,
-  stats: ReplicaStats,
-  { peer, recentAt }: { readonly peer: NodeId | undefined; readonly recentAt: Micros },
-): string | null {
-  const obstacle = obstacleTo(work, replica, stats, peer === undefined ? [] : [peer]);
-  if (obstacle !== null) return obstacle;
-  const own = work === "reaping" ? objectionIn(stats, recentAt) : treeTroubleIn(stats, peer);
-  return own ?? (stats.isDiskBusy ? "the node's disk is slow" : null);
+/** Returns the clause for an obstacle that has ended, such as "n3 was down". */
+export function inPastTense(obstacle: string): string {
+  return obstacle.replace(" is ", " was ").replace(" are ", " were ").replace(" has ", " had ");
 }
 
-function objectionIn({ reaping: { objection } }: ReplicaStats, recentAt: Micros): string | null {
+/** Returns a member's objection to reaping, unless it is older than `recentAt`. */
+export function objectionIn(
+  { reaping: { objection } }: ReplicaStats,
+  recentAt: Micros,
+): string | null {
   if (objection === null || objection.at < recentAt) return null;
   const { member, kind } = objection;
   return kind === "keys"
-    ? `${member} does not confirm some tombstones: it lacks them, or holds other copies`
+    ? `${member} does not confirm some tombstones: it lacks them, holds other copies, or cannot read them`
     : failureOf(member, kind);
 }
 
-function treeTroubleIn({ antiEntropy }: ReplicaStats, peer: NodeId | undefined): string | null {
+/** Returns what has gone wrong in the comparisons with `peer`, or without one, in the scrub. */
+export function treeTroubleIn(
+  { antiEntropy }: ReplicaStats,
+  peer: NodeId | undefined,
+): string | null {
   const { ready, underWay, last, hasScrubFailed } = antiEntropy;
   if (!ready) return "the node has not read its disk to the end";
   if (peer === undefined) return hasScrubFailed ? "the node cannot read parts of its disk" : null;
@@ -80,7 +77,11 @@ function failureOf(peer: NodeId, code: string): string {
     case "own-disk":
       return "the node cannot read parts of its disk";
     case "storage-failed":
-      return `${peer} cannot read parts of its disk`;
+      return `the disk of ${peer} fails or is full`;
+    case "invalid":
+      return `anti-entropy is off on ${peer}`;
+    case "overloaded":
+      return `${peer} is overloaded, or has no trees yet`;
     case "recovering":
       return `${peer} waits for a disk`;
     default:

@@ -11,7 +11,7 @@ export function overdueWarnings({ overdue }: Backlog): Warning[] {
     // What is said of the debt that is least behind is true of them all.
     const [least] = debts.toSorted((a, b) => a.behindMs - b.behindMs);
     if (least === undefined) return [];
-    const behind = formatDuration(least.behindMs);
+    const behind = `over ${formatDuration(least.behindMs)}`;
     const peers = listed(debts.flatMap(({ peer }) => peer ?? []));
     const state = {
       repair: `repair is overdue: no comparison with ${peers} has succeeded for ${behind}`,
@@ -39,7 +39,7 @@ export function areTombstonesMany(deleted: number, keys: number): boolean {
  * Says when the node's tombstones will go, or what keeps them. The clause continues a sentence
  * about deleted keys, and the node must have some.
  */
-export function tombstoneOutlook({ upkeep, overdue, obstacles, reapingLeftMs }: Backlog): string {
+export function tombstoneOutlook({ upkeep, overdue, obstacles, reaping }: Backlog): string {
   const leftMs = -(upkeep.tombstonePastGraceMs ?? 0);
   const obstacle = obstacles.get("reaping");
   const debts = overdue.filter(({ work }) => work === "reaping");
@@ -48,6 +48,10 @@ export function tombstoneOutlook({ upkeep, overdue, obstacles, reapingLeftMs }: 
     return `the tombstones stay as long as ${obstacle}${grace}`;
   }
   if (debts.length > 0) return `the reaping of the tombstones is overdue${because(debts)}`;
-  const grace = leftMs > 0 ? `has ${formatAbout(leftMs)} of grace left` : "is past its grace time";
-  return `the oldest tombstone ${grace}, and should be gone within ${formatAbout(reapingLeftMs)}`;
+  const grace = leftMs > 0
+    ? `has ${formatDuration(leftMs)} of grace left`
+    : "is past its grace time";
+  const but = reaping.objection === null ? "" : `, but ${reaping.objection}`;
+  return `the oldest tombstone ${grace}, and should be gone within ` +
+    `${formatAbout(reaping.leftMs)}${but}`;
 }

@@ -30,7 +30,7 @@ export interface Asker {
   readonly config:
     & Quorums
     & Pick<ClusterConfig, "n" | "antiEntropyIntervalMs">
-    & Partial<Pick<ClusterConfig, "reapIntervalMs">>;
+    & Partial<Pick<ClusterConfig, "reapIntervalMs" | "tombstoneGraceMs">>;
   /** The URL of each member. If this field is absent, the suggested commands have no `--url`. */
   readonly urls?: ReadonlyMap<NodeId, string>;
   /** The flags that a suggested `admin` command needs beside `--url`, such as the secret's file. */

@@ -63,7 +63,7 @@ const reapSooner: Step = (nodes, situation) => {
   const others = situation.outOfService.filter((id) => !nodes.includes(id));
   if (others.length > 0) return fixFirst(others);
   if (situation.warnings(["reaping-overdue"]).length > 0) return "First see reaping-overdue.";
-  const { reapIntervalMs, tombstoneGraceMs } = situation.asker.config;
+  const { reapIntervalMs = 1, tombstoneGraceMs = Infinity } = situation.asker.config;
   const restart = "restart all members, one at a time, with a";
   if (reapIntervalMs === 0) {
     return `To let the tombstones go, ${restart} --reap-interval-ms above 0.`;
@@ -71,6 +71,14 @@ const reapSooner: Step = (nodes, situation) => {
   const longer = reapIntervalMs > tombstoneGraceMs ? "--reap-interval-ms" : "--tombstone-grace-ms";
   return `To let the tombstones go sooner, ${restart} shorter ${longer}.`;
 };
+
+/** Returns the commands that make all owners equal. */
+function repairIn(situation: Situation): string {
+  // A repair needs Merkle trees, and nodes without anti-entropy keep none.
+  return situation.asker.config.antiEntropyIntervalMs === 0
+    ? `${situation.admin("export --out all.jsonl")} and ${situation.admin("import --in all.jsonl")}`
+    : situation.admin("repair");
+}
 
 /** Wraps the step for overdue work, which an operator's pause of anti-entropy may explain. */
 function unlessPaused(step: Step): Step {
@@ -358,25 +366,24 @@ export const STEPS = {
     `${makeRoom(nodes, situation)} More nodes help too, and so do deletes once they are reaped.`,
   "repair-overdue": unlessPaused(
     onceAllServe((_, situation) =>
-      `Run ${situation.admin("repair")}. If repair falls behind again, look at the disks and the ` +
-      "network, or lower the load."
+      `Remove the cause that the warnings name, and run ${situation.admin("repair")}. If no ` +
+      "member knows a cause, look at the disks and the network, and for too much load."
     ),
   ),
   "scrub-overdue": unlessPaused((nodes) =>
     `Look at the disk of ${listed(nodes)}, or lower the load.`
   ),
   "reaping-overdue": onceAllServe((_, situation) =>
-    "Remove the cause that the warnings name. If owners differ, run " +
-    `${situation.admin("repair")}. If no member knows a cause, look at their disks, and check ` +
+    "Remove the cause that the warnings name, or wait if it has ended. If owners differ, run " +
+    `${repairIn(situation)}. If no member knows a cause, look at their disks, and check ` +
     "that all have the same --tombstone-grace-ms and --reap-interval-ms."
   ),
   "lagging": onceAllServe((_, situation) =>
-    // A repair needs Merkle trees, and nodes without anti-entropy keep none.
-    situation.asker.config.antiEntropyIntervalMs === 0
-      ? `Run ${situation.admin("export --out all.jsonl")} and ` +
-        `${situation.admin("import --in all.jsonl")}.`
-      : `Run ${situation.admin("repair")}. ` +
-        "If it falls behind again, look at its disk and its network."
+    sentences(
+      `Run ${repairIn(situation)}.`,
+      situation.asker.config.antiEntropyIntervalMs !== 0 &&
+        "If it falls behind again, look at its disk and its network.",
+    )
   ),
   "single-copy": (_, situation) =>
     "N cannot change. For three copies, keep clients away, and save the keys with " +

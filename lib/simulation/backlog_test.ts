@@ -16,6 +16,8 @@ const CONFIG = { gossipIntervalMs: 500, scrubIntervalMs: 500, patienceMs: 100, s
 class WatchedSite extends SimulatedSite {
   /** The codes of all warnings that any node has had. */
   readonly warned = new Set<string>();
+  /** The nodes whose stores report that they fail. */
+  readonly failing = new Set<string>();
   private readonly backlogs = new WeakMap();
 
   constructor(config = {}) {
@@ -26,7 +28,8 @@ class WatchedSite extends SimulatedSite {
   backlog(id: string): Backlog {
     const { replica, disk, clockOffsetUs } = this.machine(id);
     if (!this.backlogs.has(replica)) this.backlogs.set(replica, new Backlog(replica));
-    return this.backlogs.get(replica).update(this.world.now + clockOffsetUs, disk.size);
+    const store = { count: () => disk.size, failure: this.failing.has(id) ? "it is full" : null };
+    return this.backlogs.get(replica).update(this.world.now + clockOffsetUs, store);
   }
 
   warnings = (id: string) => overdueWarnings(this.backlog(id));
@@ -83,11 +86,14 @@ Deno.test("backlog: a member that stays down makes repair and reaping overdue un
   site.write("delete", keysOf("gone"));
   site.watch(50);
   assert.deepEqual([...site.warned], []);
-  assert.equal(tombstoneOutlook(site.backlog("n1")), "the tombstones stay as long as n3 is down");
+  assert.equal(
+    tombstoneOutlook(site.backlog("n1")),
+    "the tombstones stay as long as n3 is down or cut off",
+  );
   site.watch(80);
   assert.deepEqual(site.texts("n1"), [
-    "repair is overdue: no comparison with n3 has succeeded for 2 min (1 min allowed), because n3 is down",
-    "reaping is overdue: the oldest tombstone is 2 min past its grace time (1 min allowed), because n3 is down",
+    "repair is overdue: no comparison with n3 has succeeded for over 2 min (1 min allowed), because n3 is down or cut off",
+    "reaping is overdue: the oldest tombstone is over 2 min past its grace time (1 min allowed), because n3 is down or cut off",
   ]);
   for (const code of ["repair-overdue", "reaping-overdue"]) {
     assert.match(site.advice(code), /^First fix n3/);
@@ -122,8 +128,8 @@ Deno.test("backlog: a forgotten pause is named, and the advice ends it", () => {
   site.order("n1", { pause: true });
   site.watch(65);
   assert.deepEqual(site.texts("n1"), [
-    "repair is overdue: no comparison with n2 and n3 has succeeded for 1 min (1 min allowed), because anti-entropy is paused",
-    "the scrub is overdue: it has finished no pass over the disk for 1 min (1 min allowed), because anti-entropy is paused",
+    "repair is overdue: no comparison with n2 and n3 has succeeded for over 1 min (1 min allowed), because anti-entropy is paused",
+    "the scrub is overdue: it has finished no pass over the disk for over 1 min (1 min allowed), because anti-entropy is paused",
   ]);
   site.order("n1", { exchange: { range: 0 } });
   site.watch(1);
@@ -132,7 +138,7 @@ Deno.test("backlog: a forgotten pause is named, and the advice ends it", () => {
   assert.equal(site.advice("scrub-overdue"), "As for repair-overdue.");
   site.order("n1", { pause: false });
   site.pass(100);
-  assert.match(site.texts("n1").join(), /scrub is overdue/, "it stays so until it has caught up");
+  assert.match(site.texts("n1").join(), /scrub is overdue.* because anti-entropy was paused$/);
   site.watch(15);
   assert.deepEqual(site.texts("n1"), []);
 });
@@ -143,9 +149,9 @@ Deno.test("backlog: comparisons that complete with failed keys do not count", ()
   site.write("put", keysOf("new"));
   site.write("delete", keysOf("new"));
   site.watch(20);
-  assert.equal(
+  assert.match(
     tombstoneOutlook(site.backlog("n1")),
-    "the oldest tombstone is past its grace time, and should be gone within 44 s",
+    /is past its grace time, and should be gone within 44 s, but n3 does not confirm/,
   );
   site.watch(50);
   const [repair, reaping] = site.texts("n1");
@@ -159,6 +165,48 @@ Deno.test("backlog: a disk that cannot be read makes the scrub overdue", () => {
   site.fault({ kind: "disk-failing", node: "n2", probability: 0.5, operations: "loads" });
   site.watch(75);
   assert.match(site.texts("n2").join(), /scrub is overdue.* cannot read parts of its disk/);
+});
+
+Deno.test("backlog: a full disk is named by its own node and by the others", () => {
+  const site = new WatchedSite();
+  site.write("delete", keysOf("gone"));
+  site.fault({ kind: "disk-full", node: "n3" });
+  site.failing.add("n3");
+  site.watch(75);
+  assert.match(site.texts("n1").join(), /reaping is overdue.* the disk of n3 fails or is full$/);
+  assert.match(site.texts("n3").join(), /reaping is overdue.* the node's disk fails or is full$/);
+});
+
+Deno.test("backlog: reaping stays overdue while the keys are counted again", () => {
+  const site = new WatchedSite();
+  site.stop("n3");
+  site.write("delete", keysOf("gone"));
+  site.watch(70);
+  site.fault({ kind: "disk-failing", node: "n1", probability: 1, operations: "stores" });
+  site.write("put", ["new"]);
+  assert.equal(site.machine("n1").replica.stats().keys, null);
+  assert.match(site.texts("n1").at(-1), /^reaping is overdue: the oldest tombstone is over 1 min/);
+});
+
+Deno.test("backlog: a co-owner without anti-entropy is named as such", () => {
+  const site = new WatchedSite();
+  site.stop("n3");
+  site.machine("n3").ownConfig = { antiEntropyIntervalMs: 0 };
+  site.start("n3");
+  site.watch(70);
+  assert.match(site.texts("n1").join(), /because anti-entropy is off on n3$/);
+});
+
+Deno.test("backlog: without anti-entropy, the advice makes the owners equal in another way", () => {
+  const site = new WatchedSite({ antiEntropyIntervalMs: 0, hintedHandoff: false });
+  site.stop("n3");
+  site.write("delete", keysOf("gone"));
+  site.start("n3");
+  site.watch(130);
+  assert.match(site.advice("reaping-overdue"), /If owners differ, run `.* export .* import /);
+  site.merge(site.machine("n1").disk.clone());
+  site.watch(20);
+  assert.deepEqual(site.running.flatMap(site.texts), []);
 });
 
 Deno.test("backlog: restarts, a freeze, a join and an import of old tombstones raise nothing", () => {

@@ -312,7 +312,7 @@ export class NodeService {
 
   /** Returns how far the node's repair, scrub and reaping have got at this moment. */
   backlog(): Backlog {
-    return this.lastBacklog.update(nowMicros(), this.store.count());
+    return this.lastBacklog.update(nowMicros(), this.store);
   }
 
   /**

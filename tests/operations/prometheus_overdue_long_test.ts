@@ -43,7 +43,7 @@ Deno.test("overdue work raises an alert with its cause, which ends with that cau
     deepEqual((await cluster.descriptions(ALERT)).toSorted(), [
       "Cause: anti-entropy is paused.",
       "Cause: anti-entropy is paused.",
-      "Cause: n2 is down.",
+      "Cause: n2 is down or cut off.",
     ]);
 
     cluster.start("n2");

@@ -299,7 +299,9 @@ export class AntiEntropy {
     const { node } = this;
     const { trees } = node;
     const { grid } = request;
-    if (!trees.ready) {
+    if (node.config.antiEntropyIntervalMs === 0) {
+      node.out.refuse(id, refusal("invalid", "This node keeps no trees: its anti-entropy is off"));
+    } else if (!trees.ready) {
       node.out.refuse(id, refusal("overloaded", "The trees are still being built"));
     } else if (!trees.isFor(grid)) {
       const error = refusal(
