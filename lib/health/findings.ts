@@ -215,9 +215,10 @@ function whatWorks(cost: Cost, isAlone: boolean, situation: Situation): string {
   const getsWork = isAlone && unreadable.length === 0;
   const putsWork = isAlone && unwritable.length === 0;
   const worse = getsWork || putsWork ? worseCoordinators(cost, situation) : [];
+  const gets = situation.membersIn("copies-refused").length > 0 ? "Gets of stored keys" : "Gets";
   return sentences(
-    getsWork && putsWork && "Gets and puts work.",
-    getsWork && !putsWork && "Gets work.",
+    getsWork && putsWork && `${gets} and puts work.`,
+    getsWork && !putsWork && `${gets} work.`,
     !getsWork && putsWork && "Puts work.",
     worse.length > 0 && `But requests that clients send to ${listed(worse)} can fail.`,
     unsure.length > 0 &&
@@ -296,6 +297,8 @@ function conditions(situation: Situation): Cause[] {
         ...unaware.map((id) => [id, "it does not take itself for a member"] as const),
       ]),
       code === "recovering" && progress(nodes, situation),
+      code === "copies-refused" &&
+      "A full member fails only the requests for keys that it lacks, also gets.",
     ];
     return [{ code, nodes, cause: clauseAbout(nodes, predicate), details }];
   });
