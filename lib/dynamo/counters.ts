@@ -84,8 +84,8 @@ export interface ReplicaStats {
   readonly keysDiffering: number;
   /** The live and the deleted keys on the disk; null while they are being counted. */
   readonly keys: KeyCounts | null;
-  /** True if the disk is slow enough that background work yields most of its turns. */
-  readonly isDiskBusy: boolean;
+  /** True if the disk has been slow in the last minute, even if it is idle at present. */
+  readonly isDiskSlow: boolean;
   readonly reaping: {
     /** True if this node lets no tombstone go, because a missing disk may still return. */
     readonly awaitsDisk: boolean;

@@ -23,7 +23,7 @@ export function statsOf(parts: Parts, completions: StorageCompletions): ReplicaS
     antiEntropy: parts.antiEntropy.state,
     keysDiffering: parts.antiEntropy.keysDiffering,
     keys: census.counts,
-    isDiskBusy: disk.isBusy(now),
+    isDiskSlow: disk.wasSlow(now),
     reaping: { awaitsDisk: recovery.holdsErasBack(now), objection: parts.reaping.objection },
     crowdedKeys: completions.crowdedKeys(),
     twinKeys: completions.twinKeys(),

@@ -37,8 +37,8 @@ export interface Debt {
   /** The time since the work was last done or the node started, or since a grace time ended. */
   readonly behindMs: number;
   readonly allowedMs: number;
-  /** The cause as a clause, such as "n3 is down"; null if the node does not know it. */
-  readonly cause: string | null;
+  /** The causes that the node knows, as clauses such as "anti-entropy is paused". */
+  readonly causes: readonly string[];
 }
 
 /** How long ago the work was last done, for `/status`. Null stands for "not since the start". */
@@ -177,7 +177,7 @@ export class Backlog {
         ...peer && { peer },
         behindMs: (now - owedAt) / MICROS_PER_MS,
         allowedMs,
-        cause: this.causeOf(work, stats, now - allowedUs, peer),
+        causes: this.causesOf(work, stats, now - allowedUs, peer),
       });
     };
     // The node cannot know how many copies are missing. What delays its comparisons are the
@@ -206,17 +206,20 @@ export class Backlog {
     return debts;
   }
 
-  /** Returns the best explanation for overdue work. What happened before `from` explains nothing. */
-  private causeOf(work: Work, stats: ReplicaStats, from: Micros, peer?: NodeId): string | null {
+  /** Returns what explains overdue work. What happened before `from` explains nothing. */
+  private causesOf(work: Work, stats: ReplicaStats, from: Micros, peer?: NodeId): string[] {
+    const obstacle = obstacleTo(work, this.replica, stats, peer === undefined ? [] : [peer]);
+    if (obstacle !== null) return [obstacle];
     const last = this.lastObstacles.get(work);
     const isCatchingUp = !this.obstacles.has(work) && last !== undefined && last.at >= from;
-    return obstacleTo(work, this.replica, stats, peer === undefined ? [] : [peer]) ??
-      (work === "reaping"
-        ? objectionIn(stats, this.since(work, from))
-        : treeTroubleIn(stats, peer)) ??
-      (this.isStoreFailing ? "the node's disk fails or is full" : null) ??
-      (isCatchingUp ? inPastTense(last.cause) : null) ??
-      (stats.isDiskBusy ? "the node's disk is slow" : null);
+    const symptom = work === "reaping"
+      ? objectionIn(stats, this.since(work, from))
+      : treeTroubleIn(stats, peer);
+    return [
+      symptom ?? (isCatchingUp && inPastTense(last.cause)),
+      this.isStoreFailing && "the node's disk fails or is full",
+      stats.isDiskSlow && "the node's disk is slow",
+    ].filter((cause) => cause !== false);
   }
 
   /** Returns `from`, or the end of the last obstacle to the work if that is later. */

@@ -24,7 +24,7 @@ export function overdueWarnings({ overdue }: Backlog): Warning[] {
 }
 
 function because(debts: readonly Debt[]): string {
-  const causes = [...new Set(debts.flatMap(({ cause }) => cause ?? []))];
+  const causes = [...new Set(debts.flatMap((debt) => debt.causes))].sort();
   return causes.length === 0
     ? ", and the node knows no cause"
     : `, because ${causes.join(", and ")}`;

@@ -167,6 +167,16 @@ Deno.test("backlog: a disk that cannot be read makes the scrub overdue", () => {
   assert.match(site.texts("n2").join(), /scrub is overdue.* cannot read parts of its disk/);
 });
 
+Deno.test("backlog: a slow disk is named beside the failures that it causes", () => {
+  const site = new WatchedSite();
+  site.fault({ kind: "disk-slow", node: "n2", factor: 1e5 });
+  for (let i = 0; i < 14; i++) {
+    site.write("put", [`new/${i}`]);
+    site.watch(5);
+  }
+  assert.match(site.texts("n2").join(), /because .*, and the node's disk is slow/);
+});
+
 Deno.test("backlog: a full disk is named by its own node and by the others", () => {
   const site = new WatchedSite();
   site.write("delete", keysOf("gone"));

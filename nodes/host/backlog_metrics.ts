@@ -39,7 +39,9 @@ export function addBacklog(registry: Registry, node: NodeService): void {
     "work",
     "cause",
   );
-  for (const { work, cause } of overdue) if (cause !== null) heldBack.set({ work, cause }, 1);
+  for (const { work, causes } of overdue) {
+    for (const cause of causes) heldBack.set({ work, cause }, 1);
+  }
   for (const [work, cause] of obstacles) {
     if (!overdue.some((debt) => debt.work === work)) heldBack.set({ work, cause }, 1);
   }

@@ -47,15 +47,21 @@ export class DiskLatency {
 
   isBusy(now: Micros): boolean {
     const current = Math.floor(now / MICROS_PER_SECOND);
-    let isUsed = this.timed.size > 0;
+    const isUsed = this.timed.size > 0 ||
+      this.seconds.some(({ at }) => at >= current - IDLE_SECONDS);
+    return isUsed && this.wasSlow(now);
+  }
+
+  /** True if the last minute's samples were slow, whether or not the disk is still in use. */
+  wasSlow(now: Micros): boolean {
+    const current = Math.floor(now / MICROS_PER_SECOND);
     let accesses = 0;
     let slow = 0;
     for (const second of this.seconds) {
       if (second.at <= current - SECONDS) continue;
-      if (second.at >= current - IDLE_SECONDS) isUsed = true;
       accesses += second.accesses;
       slow += second.slow;
     }
-    return isUsed && slow > SLOW_SHARE * accesses;
+    return slow > SLOW_SHARE * accesses;
   }
 }
