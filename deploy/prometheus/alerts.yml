@@ -128,9 +128,11 @@ groups:
             {{- else -}}
             The grace time of the oldest has ended.
             {{- end }}{{ end }}
+            {{- else }}{{ with query (print "dynamo_deleted_keys" $node) -}}
+            The node has few deleted keys, or none.
             {{- else -}}
-            The node reports few deleted keys, or none.
-            {{- end }}
+            Deleted keys count too, but the node has not counted them.
+            {{- end }}{{ end }}
       - alert: DynamoKeysAtLimit
         expr: dynamo_keys >= dynamo_keys_max
         for: 1m

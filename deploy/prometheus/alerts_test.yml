@@ -248,7 +248,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: "The node will soon refuse new keys. Run admin status."
-              description: "The node reports few deleted keys, or none."
+              description: "Deleted keys count too, but the node has not counted them."
   - interval: 1m
     input_series:
       - { series: dynamo_keys, values: 80x60 }
@@ -426,7 +426,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: "The node refuses new keys. Run admin status."
-              description: "The node reports few deleted keys, or none."
+              description: "Deleted keys count too, but the node has not counted them."
   - interval: 1m
     input_series:
       - { series: dynamo_keys, values: 99x60 }
@@ -503,6 +503,9 @@ tests:
       - { series: 'dynamo_keys_max{instance="c"}', values: 100x60 }
       - { series: 'dynamo_deleted_keys{instance="c"}', values: 10x60 }
       - { series: 'dynamo_tombstone_past_grace_seconds{instance="c"}', values: 5x60 }
+      - { series: 'dynamo_keys{instance="d"}', values: 100x60 }
+      - { series: 'dynamo_keys_max{instance="d"}', values: 100x60 }
+      - { series: 'dynamo_deleted_keys{instance="d"}', values: 9x60 }
     alert_rule_test:
       - alertname: DynamoKeysAtLimit
         eval_time: 1h
@@ -523,6 +526,10 @@ tests:
               summary: "The node refuses new keys. Run admin status."
               description: >-
                 Deleted keys count too, and it has 10. The grace time of the oldest has ended.
+          - exp_labels: { instance: d, severity: critical }
+            exp_annotations:
+              summary: "The node refuses new keys. Run admin status."
+              description: "The node has few deleted keys, or none."
 
   - interval: 1m
     input_series:
