@@ -52,8 +52,8 @@ export interface Upkeep {
 
 /** What the backlog needs to know of the node's store. */
 interface Store {
-  count(): number;
-  readonly failure: string | null;
+  readonly keys: number;
+  readonly isFailing: boolean;
 }
 
 /** What the bounds need to know of the ring. */
@@ -95,8 +95,8 @@ export class Backlog {
   update(now: Micros, store: Store): this {
     const stats = this.replica.stats();
     this.startedAt ??= now;
-    this.keysMax = Math.max(this.keysMax, store.count());
-    this.isStoreFailing = store.failure !== null;
+    this.keysMax = Math.max(this.keysMax, store.keys);
+    this.isStoreFailing = store.isFailing;
     const shape = this.followRing(now);
     this.followWork(now, shape, stats);
     const agoMs = (at: Micros | null): number | null =>

@@ -28,7 +28,7 @@ class WatchedSite extends SimulatedSite {
   backlog(id: string): Backlog {
     const { replica, disk, clockOffsetUs } = this.machine(id);
     if (!this.backlogs.has(replica)) this.backlogs.set(replica, new Backlog(replica));
-    const store = { count: () => disk.size, failure: this.failing.has(id) ? "it is full" : null };
+    const store = { keys: disk.size, isFailing: this.failing.has(id) };
     return this.backlogs.get(replica).update(this.world.now + clockOffsetUs, store);
   }
 

@@ -312,7 +312,8 @@ export class NodeService {
 
   /** Returns how far the node's repair, scrub and reaping have got at this moment. */
   backlog(): Backlog {
-    return this.lastBacklog.update(nowMicros(), this.store);
+    const store = { keys: this.store.count(), isFailing: this.storageFailure !== null };
+    return this.lastBacklog.update(nowMicros(), store);
   }
 
   /**
