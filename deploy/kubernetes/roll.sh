@@ -3,8 +3,12 @@
 #   bash roll.sh [KUBECTL FLAGS, such as --namespace shop]
 #
 # Pods that are down go first. No running node is stopped unless `admin safe-to-stop` agrees, and no
-# ready pod unless all pods have been ready for minReadySeconds. The script keeps no state, so it
-# can be interrupted and run again. It exits with 1 after PATIENCE_SECONDS without progress.
+# ready pod unless all pods have been ready for minReadySeconds. Each new pod must be ready before
+# the next pod goes, because a crashed pod may come back, but not with a template that fails. Only
+# if no pod is ready do those that are down go together, since a node needs peers to become ready.
+#
+# The script keeps no state, so it can be interrupted and run again. It exits with 1 after
+# PATIENCE_SECONDS without progress.
 set -euo pipefail
 
 patience=${PATIENCE_SECONDS:-900}
@@ -60,40 +64,36 @@ wait_for() {
   sleep 2
 }
 
-state='' awaited='' unready_at_start='' changed_at=0 progress_at=$SECONDS
+state='' awaited='' changed_at=0 progress_at=$SECONDS
 while true; do
   earlier=$state
   state=$(look) || exit 1
   [[ $state == "$earlier" ]] || changed_at=$SECONDS
-  # The first four each name a pod that does not have the latest template. A `fallen` pod has gone
-  # down since the start. It may come back by itself, but not with a template that does not work.
-  down='' fallen='' unready='' outdated='' ready_pods='' missing='' count=0
+  # `down`, `unready` and `outdated` each name a pod that does not have the latest template.
+  down='' unready='' outdated='' ready_pods='' missing='' count=0
   {
     IFS='|' read -r strategy generation observed latest replicas min_ready
-    while IFS='|' read -r pod revision ending running ready _ uid; do
+    while IFS='|' read -r pod revision ending running ready _; do
       count=$((count + 1))
-      [[ -n $earlier || $ready == True ]] || unready_at_start+=" $uid "
       if [[ -n $ending ]]; then missing="$pod to end"
       elif [[ $ready == True ]]; then
         ready_pods+=" $pod"
         [[ $revision == "$latest" ]] || outdated=${outdated:-$pod}
       elif [[ $revision == "$latest" ]]; then missing="$pod to be ready; see its log and events"
       elif [[ -n $running ]]; then unready=$pod
-      elif [[ $unready_at_start == *" $uid "* ]]; then down=$pod
-      else fallen=$pod
+      else down=$pod
       fi
     done
   } <<< "$state"
+  ((count == replicas)) || missing=${missing:-"$replicas pods: there are $count"}
 
   if [[ $strategy != OnDelete ]]; then
     echo "The StatefulSet's updateStrategy must be OnDelete: it is $strategy" >&2
     exit 2
   elif [[ $generation != "$observed" ]]; then wait_for "Kubernetes to notice the new template"
-  elif [[ -n $down ]]; then replace "$down" "it is down."
-  elif [[ -n $unready ]]; then replace_if_safe "$unready"
+  elif [[ -n $down && (-z $missing || -z $ready_pods) ]]; then replace "$down" "it is down."
   elif [[ -n $missing ]]; then wait_for "$missing"
-  elif ((count != replicas)); then wait_for "$replicas pods: there are $count"
-  elif [[ -n $fallen ]]; then replace "$fallen" "it is down."
+  elif [[ -n $unready ]]; then replace_if_safe "$unready"
   elif ((SECONDS - changed_at <= ${min_ready:-0})); then
     wait_for "all pods to stay ready for ${min_ready:-0} s"
   elif [[ -n $outdated ]]; then replace_if_safe "$outdated"
