@@ -80,7 +80,7 @@ export class Backlog {
   private updatedAt: Micros = Infinity;
   /** The last time at which ranges were moving or a disk was being refilled, or else the start. */
   private movedAt: Micros = 0;
-  private readonly lastObstacles = new Map<Work, { cause: string; at: Micros }>();
+  private readonly lastObstacles = new Map<Work, { cause: string; beganAt: Micros; at: Micros }>();
   private isStoreFailing = false;
   /** The most keys that the node has had. The bounds must not shrink while tombstones go. */
   private keysMax = 0;
@@ -124,14 +124,16 @@ export class Backlog {
     const { antiEntropy, keysDiffering, keys } = stats;
     // A gap between two updates shows that the node itself was frozen, which is an obstacle too.
     const wasFrozen = now - this.updatedAt > FROZEN_MS * MICROS_PER_MS;
-    this.updatedAt = now;
     for (const work of WORKS) {
       const obstacle = obstacleTo(work, this.replica, stats, coOwners);
+      const lasting = this.obstacles.has(work) ? this.lastObstacles.get(work) : undefined;
+      const beganAt = lasting?.beganAt ?? Math.min(now, this.updatedAt);
       if (obstacle === null) this.obstacles.delete(work);
       else this.obstacles.set(work, obstacle);
       const cause = obstacle ?? (wasFrozen ? "the node is frozen" : null);
-      if (cause !== null) this.lastObstacles.set(work, { cause, at: now });
+      if (cause !== null) this.lastObstacles.set(work, { cause, beganAt, at: now });
     }
+    this.updatedAt = now;
     const isOn = this.replica.config.antiEntropyIntervalMs !== 0;
     this.compared = new Map((isOn ? coOwners : []).map((peer) => {
       const at = antiEntropy.last[peer]?.succeededAt ?? null;
@@ -177,7 +179,7 @@ export class Backlog {
         ...peer && { peer },
         behindMs: (now - owedAt) / MICROS_PER_MS,
         allowedMs,
-        causes: this.causesOf(work, stats, now - allowedUs, peer),
+        causes: this.causesOf(work, stats, now - allowedUs, owedAt + allowedUs, peer),
       });
     };
     // The node cannot know how many copies are missing. What delays its comparisons are the
@@ -206,12 +208,22 @@ export class Backlog {
     return debts;
   }
 
-  /** Returns what explains overdue work. What happened before `from` explains nothing. */
-  private causesOf(work: Work, stats: ReplicaStats, from: Micros, peer?: NodeId): string[] {
+  /**
+   * Returns what explains overdue work. What happened before `from` explains nothing, and neither
+   * does a past obstacle that began after the work was due, at `dueAt`.
+   */
+  private causesOf(
+    work: Work,
+    stats: ReplicaStats,
+    from: Micros,
+    dueAt: Micros,
+    peer?: NodeId,
+  ): string[] {
     const obstacle = obstacleTo(work, this.replica, stats, peer === undefined ? [] : [peer]);
     if (obstacle !== null) return [obstacle];
     const last = this.lastObstacles.get(work);
-    const isCatchingUp = !this.obstacles.has(work) && last !== undefined && last.at >= from;
+    const isCatchingUp = !this.obstacles.has(work) && last !== undefined && last.at >= from &&
+      last.beganAt < dueAt;
     const symptom = work === "reaping"
       ? objectionIn(stats, this.since(work, from))
       : treeTroubleIn(stats, peer);

@@ -207,6 +207,20 @@ Deno.test("backlog: a co-owner without anti-entropy is named as such", () => {
   assert.match(site.texts("n1").join(), /because anti-entropy is off on n3$/);
 });
 
+Deno.test("backlog: an outage is no cause of work that was overdue before it", () => {
+  const site = new WatchedSite();
+  site.stop("n3");
+  site.machine("n3").ownConfig = { reapIntervalMs: 0 };
+  site.start("n3");
+  site.write("delete", keysOf("gone"));
+  site.watch(130);
+  site.stop("n2");
+  site.watch(8);
+  site.start("n2");
+  site.watch(10);
+  assert.match(site.texts("n1").join(), /^reaping is overdue.* knows no cause$/);
+});
+
 Deno.test("backlog: without anti-entropy, the advice makes the owners equal in another way", () => {
   const site = new WatchedSite({ antiEntropyIntervalMs: 0, hintedHandoff: false });
   site.stop("n3");
