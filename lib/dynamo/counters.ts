@@ -80,8 +80,8 @@ export interface ReplicaStats {
   readonly hints: Readonly<Record<string, number>>;
   readonly peers: Readonly<Record<string, PeerHealth>>;
   readonly antiEntropy: AntiEntropyState;
-  /** The keys that this node's anti-entropy exchanges have found to differ since its start. */
-  readonly keysDiffering: number;
+  /** The differing keys that this node's exchanges have repaired or left to others, in all. */
+  readonly keysHandled: number;
   /** The live and the deleted keys on the disk; null while they are being counted. */
   readonly keys: KeyCounts | null;
   /** True if the disk has been slow in the last minute, even if it is idle at present. */

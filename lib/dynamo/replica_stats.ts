@@ -21,7 +21,7 @@ export function statsOf(parts: Parts, completions: StorageCompletions): ReplicaS
     hints: Object.fromEntries(hints.targets().map((node) => [node, hints.countFor(node)])),
     peers: peerHealth(parts.node),
     antiEntropy: parts.antiEntropy.state,
-    keysDiffering: parts.antiEntropy.keysDiffering,
+    keysHandled: parts.antiEntropy.keysHandled,
     keys: census.counts,
     isDiskSlow: disk.wasSlow(now),
     reaping: { awaitsDisk: recovery.holdsErasBack(now), objection: parts.reaping.objection },

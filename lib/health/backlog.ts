@@ -7,7 +7,9 @@
  * falls behind all the same. Once the obstacle is gone, the work gets more time, but at most one
  * more bound. Otherwise a member that keeps failing would hide work that never ends.
  *
- * Work that is overdue gets no more time, so its warning lasts until the work has caught up.
+ * A bound grows with the work to be done. But what piles up because the work fails buys no time, or
+ * under steady writes the bound would grow faster than the clock. Work that is overdue gets no more
+ * time until it makes progress.
  */
 import type { ReplicaStats } from "../dynamo/counters.ts";
 import { sharesOf } from "../dynamo/membership/membership_plan.ts";
@@ -34,7 +36,8 @@ export interface Debt {
   readonly work: Work;
   /** For repair, the co-owner with which no comparison has succeeded. */
   readonly peer?: NodeId;
-  /** The time since the work was last done or the node started, or since a grace time ended. */
+  /** When the work was last done or the node started, or when a grace time ended. */
+  readonly owedAt: Micros;
   readonly behindMs: number;
   readonly allowedMs: number;
   /** The causes that the node knows, as clauses such as "anti-entropy is paused". */
@@ -65,6 +68,16 @@ interface Shape {
   readonly largest: number;
 }
 
+/** The state of the comparisons with one co-owner. */
+interface Comparison {
+  /** When the last one succeeded. */
+  readonly at: Micros | null;
+  /** The differing keys that have delayed the next one. The node cannot know how many are left. */
+  missed: number;
+  /** True if a later one has gone through all its ranges, and has left keys that it cannot repair. */
+  hasLeftKeys: boolean;
+}
+
 export class Backlog {
   upkeep: Upkeep = { comparedAgoMs: {}, scrubbedAgoMs: null, tombstonePastGraceMs: null };
   overdue: readonly Debt[] = [];
@@ -84,8 +97,10 @@ export class Backlog {
   private isStoreFailing = false;
   /** The most keys that the node has had. The bounds must not shrink while tombstones go. */
   private keysMax = 0;
-  /** For each co-owner: its last good comparison, and the node's `keysDiffering` at that time. */
-  private compared = new Map<NodeId, { at: Micros | null; keysDiffering: number }>();
+  private compared = new Map<NodeId, Comparison>();
+  private keysHandled = 0;
+  /** The node's keys at the time `from`, from which the bound of reaping counts. */
+  private toSearch = { from: 0, keys: 0 };
   /** The oldest tombstone, and when it last got older, as it does in an import of deleted keys. */
   private oldest = { deleteAt: Infinity, arrivedAt: 0 };
 
@@ -99,6 +114,7 @@ export class Backlog {
     this.isStoreFailing = store.isFailing;
     const shape = this.followRing(now);
     this.followWork(now, shape, stats);
+    this.followComparisons(shape, stats);
     const agoMs = (at: Micros | null): number | null =>
       at === null ? null : Math.round((now - at) / MICROS_PER_MS);
     this.upkeep = {
@@ -121,7 +137,7 @@ export class Backlog {
   }
 
   private followWork(now: Micros, { coOwners }: Shape, stats: ReplicaStats): void {
-    const { antiEntropy, keysDiffering, keys } = stats;
+    const { keys } = stats;
     // A gap between two updates shows that the node itself was frozen, which is an obstacle too.
     const wasFrozen = now - this.updatedAt > FROZEN_MS * MICROS_PER_MS;
     for (const work of WORKS) {
@@ -134,16 +150,27 @@ export class Backlog {
       if (cause !== null) this.lastObstacles.set(work, { cause, beganAt, at: now });
     }
     this.updatedAt = now;
-    const isOn = this.replica.config.antiEntropyIntervalMs !== 0;
-    this.compared = new Map((isOn ? coOwners : []).map((peer) => {
-      const at = antiEntropy.last[peer]?.succeededAt ?? null;
-      const known = this.compared.get(peer);
-      return [peer, known?.at === at ? known : { at, keysDiffering }];
-    }));
     if (keys === null) return;
     const deleteAt = keys.oldestDeleteAt ?? Infinity;
     const arrivedAt = deleteAt < this.oldest.deleteAt ? now : this.oldest.arrivedAt;
     this.oldest = { deleteAt, arrivedAt };
+  }
+
+  private followComparisons({ coOwners }: Shape, stats: ReplicaStats): void {
+    const { antiEntropy: { last, underWay }, keysHandled, peers } = stats;
+    const handled = keysHandled - this.keysHandled;
+    this.keysHandled = keysHandled;
+    const isOn = this.replica.config.antiEntropyIntervalMs !== 0;
+    this.compared = new Map((isOn ? coOwners : []).map((peer) => {
+      const { succeededAt: at = null, failure = null, keysFailed = 0 } = last[peer] ?? {};
+      const known = this.compared.get(peer);
+      const state = known?.at === at ? known : { at, missed: 0, hasLeftKeys: false };
+      // The node compares with one co-owner at a time, so the others' differences delay it too.
+      const awaitsTurn = failure === null && peers[peer]?.up !== false;
+      if (!state.hasLeftKeys && (underWay === peer || awaitsTurn)) state.missed += handled;
+      state.hasLeftKeys ||= failure === null && keysFailed > 0;
+      return [peer, state];
+    }));
   }
 
   /** When the grace time of the oldest tombstone of the last count ends; null if it found none. */
@@ -166,7 +193,9 @@ export class Backlog {
     const judge = (work: Work, doneAt: Micros | null, boundMs: number, peer?: NodeId): void => {
       const owedAt = doneAt ?? this.startedAt ?? now;
       const known = this.overdue.find((debt) => debt.work === work && debt.peer === peer);
-      const allowedMs = known?.allowedMs ?? Math.max(ALLOWED_MS_MIN, boundMs);
+      const allowedMs = known?.owedAt === owedAt
+        ? known.allowedMs
+        : Math.max(ALLOWED_MS_MIN, boundMs);
       const allowedUs = allowedMs * MICROS_PER_MS;
       const deadline = known ? owedAt + allowedUs : this.deadlineOf(work, owedAt, allowedUs);
       if (work === "reaping") {
@@ -177,16 +206,15 @@ export class Backlog {
       debts.push({
         work,
         ...peer && { peer },
+        owedAt,
         behindMs: (now - owedAt) / MICROS_PER_MS,
         allowedMs,
         causes: this.causesOf(work, stats, now - allowedUs, owedAt + allowedUs, peer),
       });
     };
-    // The node cannot know how many copies are missing. What delays its comparisons are the
-    // differences that they have found.
     let missedMax = 0;
-    for (const [peer, { at, keysDiffering }] of this.compared) {
-      const missed = Math.min(keys, stats.keysDiffering - keysDiffering);
+    for (const [peer, { at, missed: all }] of this.compared) {
+      const missed = Math.min(keys, all);
       missedMax = Math.max(missedMax, missed);
       judge("repair", at, repairMs(config, size, knobs, missed), peer);
     }
@@ -197,8 +225,10 @@ export class Backlog {
     const isKnown = stats.keys !== null || this.overdue.some(({ work }) => work === "reaping");
     const { graceEnd } = this;
     if (config.reapIntervalMs !== 0 && graceEnd !== null && isKnown) {
+      const from = this.startOf("reaping", graceEnd);
+      if (from >= now || from !== this.toSearch.from) this.toSearch = { from, keys };
       // A key's first owner reaps its tombstone, and may have the largest disk to search.
-      const reaper = { ...size, keys: keys * largest };
+      const reaper = { ...size, keys: this.toSearch.keys * largest };
       judge(
         "reaping",
         graceEnd,
@@ -239,8 +269,13 @@ export class Backlog {
     return Math.max(from, this.lastObstacles.get(work)?.at ?? from);
   }
 
+  /** Returns the time from which the bound of the work counts. */
+  private startOf(work: Work, owedAt: Micros): Micros {
+    return Math.max(owedAt, this.movedAt, work === "reaping" ? this.oldest.arrivedAt : 0);
+  }
+
   private deadlineOf(work: Work, owedAt: Micros, allowedUs: Micros): Micros {
-    const from = Math.max(owedAt, this.movedAt, work === "reaping" ? this.oldest.arrivedAt : 0);
+    const from = this.startOf(work, owedAt);
     const clearedAt = this.obstacles.has(work) ? from : this.since(work, from);
     return Math.min(clearedAt, from + allowedUs) + allowedUs;
   }

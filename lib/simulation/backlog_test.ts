@@ -18,6 +18,8 @@ class WatchedSite extends SimulatedSite {
   readonly warned = new Set<string>();
   /** The nodes whose stores report that they fail. */
   readonly failing = new Set<string>();
+  /** Keys that the stores report beside the simulated ones. */
+  unseenKeys = 0;
   private readonly backlogs = new WeakMap();
 
   constructor(config = {}) {
@@ -28,7 +30,7 @@ class WatchedSite extends SimulatedSite {
   backlog(id: string): Backlog {
     const { replica, disk, clockOffsetUs } = this.machine(id);
     if (!this.backlogs.has(replica)) this.backlogs.set(replica, new Backlog(replica));
-    const store = { keys: disk.size, isFailing: this.failing.has(id) };
+    const store = { keys: disk.size + this.unseenKeys, isFailing: this.failing.has(id) };
     return this.backlogs.get(replica).update(this.world.now + clockOffsetUs, store);
   }
 
@@ -158,6 +160,36 @@ Deno.test("backlog: comparisons that complete with failed keys do not count", ()
   assert.match(repair, /with n3 has .*, because some keys cannot be copied to or from n3$/);
   assert.match(reaping, /because n3 does not confirm some tombstones/);
   assert.equal(site.machine("n1").replica.stats().antiEntropy.last.n3.completed, true);
+});
+
+Deno.test("backlog: new keys that cannot be copied buy no time", () => {
+  const site = new WatchedSite({ patienceMs: 200 });
+  site.fault({ kind: "key-limit", node: "n3" });
+  for (let i = 0; i < 40; i++) {
+    site.write("put", keysOf(`new-${i}`));
+    site.watch(2);
+  }
+  assert.match(site.texts("n1").join(), /^repair is overdue: no comparison with n3 /);
+});
+
+Deno.test("backlog: differences with a well co-owner buy no time for one that is down", () => {
+  const site = new WatchedSite({ patienceMs: 200, hintedHandoff: false, readRepair: false });
+  site.stop("n3");
+  for (let i = 0; i < 40; i++) {
+    site.stop("n2");
+    site.ask("put", keysOf(`new-${i}`), "n1", { w: 1 });
+    site.start("n2");
+    site.watch(2);
+  }
+  assert.match(site.texts("n1").join(), /^repair is overdue: no comparison with n3 /);
+});
+
+Deno.test("backlog: tombstones that pile up buy reaping no time", () => {
+  const site = new WatchedSite();
+  site.stop("n3");
+  site.write("delete", keysOf("gone"));
+  for (let i = 0; i < 70; i++, site.unseenKeys += 10_000) site.watch(1);
+  assert.match(site.texts("n1").join(), /reaping is overdue.*\(1 min allowed\)/);
 });
 
 Deno.test("backlog: a disk that cannot be read makes the scrub overdue", () => {

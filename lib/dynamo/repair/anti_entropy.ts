@@ -37,8 +37,8 @@ export class AntiEntropy {
   readonly repairs: KeyRepairs;
   /** For each peer, the report of the last exchange that this node ran with that peer. */
   private readonly last = new Map<NodeId, LastExchange>();
-  /** The number of keys that this node's exchanges have found to differ since its start. */
-  keysDiffering = 0;
+  /** The differing keys that this node's exchanges have repaired or left to others, in all. */
+  keysHandled = 0;
 
   constructor(private readonly node: NodeContext) {
     this.scans = new LeafScans(node);
@@ -266,8 +266,10 @@ export class AntiEntropy {
       if (exchange.repairing > 0 && !node.conversations.hasRoom) break;
       const next = exchange.toRepair.shift();
       if (next === undefined) break;
-      this.keysDiffering++;
-      if (this.repairs.isLeftToOthers(exchange, next)) continue;
+      if (this.repairs.isLeftToOthers(exchange, next)) {
+        this.keysHandled++;
+        continue;
+      }
       exchange.repairing++;
       this.repairs.begin(exchange, next);
     }
@@ -286,6 +288,7 @@ export class AntiEntropy {
     assert(exchange.repairing >= 0, "repairs under way are never negative", exchange.repairing);
     if (wentWell) exchange.keysRepaired++;
     else exchange.keysFailed++;
+    if (wentWell) this.keysHandled++;
     this.proceed(conversation, exchange);
   }
 
