@@ -4,8 +4,9 @@
 #
 # Pods that are down go first. No running node is stopped unless `admin safe-to-stop` agrees, and no
 # ready pod unless all pods have been ready for minReadySeconds. Each new pod must be ready before
-# the next pod goes, because a crashed pod may come back, but not with a template that fails. Only
-# if no pod is ready do those that are down go together, since a node needs peers to become ready.
+# the next pod goes, because a crashed pod may come back, but not with a template that fails. Pods
+# that are down do not wait if a ready pod has proven the template, or if no pod is ready, since a
+# node needs peers to become ready.
 #
 # The script keeps no state, so it can be interrupted and run again. It exits with 1 after
 # PATIENCE_SECONDS without progress.
@@ -70,7 +71,7 @@ while true; do
   state=$(look) || exit 1
   [[ $state == "$earlier" ]] || changed_at=$SECONDS
   # `down`, `unready` and `outdated` each name a pod that does not have the latest template.
-  down='' unready='' outdated='' ready_pods='' missing='' count=0
+  down='' unready='' outdated='' ready_pods='' missing='' proven='' count=0
   {
     IFS='|' read -r strategy generation observed latest replicas min_ready
     while IFS='|' read -r pod revision ending running ready _; do
@@ -78,7 +79,7 @@ while true; do
       if [[ -n $ending ]]; then missing="$pod to end"
       elif [[ $ready == True ]]; then
         ready_pods+=" $pod"
-        [[ $revision == "$latest" ]] || outdated=${outdated:-$pod}
+        if [[ $revision == "$latest" ]]; then proven=yes; else outdated=${outdated:-$pod}; fi
       elif [[ $revision == "$latest" ]]; then missing="$pod to be ready; see its log and events"
       elif [[ -n $running ]]; then unready=$pod
       else down=$pod
@@ -91,7 +92,8 @@ while true; do
     echo "The StatefulSet's updateStrategy must be OnDelete: it is $strategy" >&2
     exit 2
   elif [[ $generation != "$observed" ]]; then wait_for "Kubernetes to notice the new template"
-  elif [[ -n $down && (-z $missing || -z $ready_pods) ]]; then replace "$down" "it is down."
+  elif [[ -n $down && (-z $missing || -n $proven || -z $ready_pods) ]]; then
+    replace "$down" "it is down."
   elif [[ -n $missing ]]; then wait_for "$missing"
   elif [[ -n $unready ]]; then replace_if_safe "$unready"
   elif ((SECONDS - changed_at <= ${min_ready:-0})); then

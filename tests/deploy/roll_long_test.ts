@@ -22,6 +22,7 @@ const POD = {
   unready: "old||t|False",
   down: "old|||False",
   broken: "new|||False",
+  updated: "new||t|True",
 };
 
 /** Runs the script until it gives up. Returns its errors, and the pods that it has deleted. */
@@ -51,6 +52,10 @@ Deno.test("roll.sh: a pod that crashes is not given a template that does not wor
 
 Deno.test("roll.sh: pods that are down go first, and together if no pod is ready", async () => {
   assert.equal((await roll(["unready", "down", "down"])).deleted, "dynamo-1\ndynamo-2\n");
+});
+
+Deno.test("roll.sh: a pod that is down gets a template that works, as after an undo", async () => {
+  assert.equal((await roll(["down", "broken", "updated"])).deleted, "dynamo-0\n");
 });
 
 Deno.test("roll.sh: no node is stopped while another is ending, whatever safe-to-stop says", async () => {
