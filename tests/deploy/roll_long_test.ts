@@ -46,7 +46,8 @@ async function roll(pods, exec = "true") {
 }
 
 Deno.test("roll.sh: a pod that crashes is not given a template that does not work", async () => {
-  const { deleted } = await roll(["down", "ready", "broken"]);
+  const { errors, deleted } = await roll(["down", "ready", "broken"]);
+  assert.match(errors, /dynamo-2 to be ready.* dynamo-0 is down/);
   assert.equal(deleted, "");
 });
 
