@@ -99,8 +99,8 @@ export class Backlog {
   private keysMax = 0;
   private compared = new Map<NodeId, Comparison>();
   private keysHandled = 0;
-  /** The node's keys at the time `from`, from which the bound of reaping counts. */
-  private toSearch = { from: 0, keys: 0 };
+  /** The keys that reaping has had to search since `from`, and the most live keys among them. */
+  private toSearch = { from: 0, keys: 0, live: 0 };
   /** The oldest tombstone, and when it last got older, as it does in an import of deleted keys. */
   private oldest = { deleteAt: Infinity, arrivedAt: 0 };
 
@@ -225,10 +225,8 @@ export class Backlog {
     const isKnown = stats.keys !== null || this.overdue.some(({ work }) => work === "reaping");
     const { graceEnd } = this;
     if (config.reapIntervalMs !== 0 && graceEnd !== null && isKnown) {
-      const from = this.startOf("reaping", graceEnd);
-      if (from >= now || from !== this.toSearch.from) this.toSearch = { from, keys };
       // A key's first owner reaps its tombstone, and may have the largest disk to search.
-      const reaper = { ...size, keys: this.toSearch.keys * largest };
+      const reaper = { ...size, keys: this.keysToSearch(now, graceEnd, stats) * largest };
       judge(
         "reaping",
         graceEnd,
@@ -236,6 +234,21 @@ export class Backlog {
       );
     }
     return debts;
+  }
+
+  /**
+   * Returns the keys that the node had when the bound of reaping began, and the live keys that have
+   * come since, unless reaping is held.
+   */
+  private keysToSearch(now: Micros, graceEnd: Micros, stats: ReplicaStats): number {
+    const from = this.startOf("reaping", graceEnd);
+    const live = stats.keys?.live ?? this.toSearch.live;
+    if (from >= now || from !== this.toSearch.from) {
+      this.toSearch = { from, keys: this.keysMax, live };
+    } else if (live > this.toSearch.live && !this.obstacles.has("reaping")) {
+      this.toSearch = { from, keys: this.toSearch.keys + live - this.toSearch.live, live };
+    }
+    return this.toSearch.keys;
   }
 
   /**

@@ -192,6 +192,25 @@ Deno.test("backlog: tombstones that pile up buy reaping no time", () => {
   assert.match(site.texts("n1").join(), /reaping is overdue.*\(1 min allowed\)/);
 });
 
+Deno.test("backlog: live keys that the search must read buy reaping time, unless it is held", () => {
+  const allowedAfterLoad = (isHeld: boolean) => {
+    const site = new WatchedSite({ reapIntervalMs: 10_000 });
+    const { replica } = site.machine("n1");
+    const stats = replica.stats.bind(replica);
+    const oldestDeleteAt = site.world.now;
+    replica.stats = () => ({
+      ...stats(),
+      keys: { live: site.unseenKeys, deleted: 1, oldestDeleteAt },
+    });
+    if (isHeld) site.stop("n3");
+    site.watch(10);
+    site.unseenKeys = 400_000;
+    site.watch(200);
+    return !site.warnings("n1").some(({ code }) => code === "reaping-overdue");
+  };
+  assert.deepEqual([allowedAfterLoad(false), allowedAfterLoad(true)], [true, false]);
+});
+
 Deno.test("backlog: a disk that cannot be read makes the scrub overdue", () => {
   const site = new WatchedSite();
   site.fault({ kind: "disk-failing", node: "n2", probability: 0.5, operations: "loads" });
