@@ -94,7 +94,9 @@ while true; do
   elif [[ $generation != "$observed" ]]; then wait_for "Kubernetes to notice the new template"
   elif [[ -n $down && (-z $missing || -n $proven || -z $ready_pods) ]]; then
     replace "$down" "it is down."
-  elif [[ -n $missing ]]; then wait_for "$missing${down:+. $down is down, and goes next}"
+  elif [[ -n $missing ]]; then
+    held=${down:-$unready}
+    wait_for "$missing${held:+. Held back until then: $held, which is outdated and not ready}"
   elif [[ -n $unready ]]; then replace_if_safe "$unready"
   elif ((SECONDS - changed_at <= ${min_ready:-0})); then
     wait_for "all pods to stay ready for ${min_ready:-0} s"

@@ -47,7 +47,7 @@ async function roll(pods, exec = "true") {
 
 Deno.test("roll.sh: a pod that crashes is not given a template that does not work", async () => {
   const { errors, deleted } = await roll(["down", "ready", "broken"]);
-  assert.match(errors, /dynamo-2 to be ready.* dynamo-0 is down/);
+  assert.match(errors, /dynamo-2 to be ready.* Held back until then: dynamo-0/);
   assert.equal(deleted, "");
 });
 
