@@ -243,9 +243,10 @@ export class Backlog {
   private keysToSearch(now: Micros, graceEnd: Micros, stats: ReplicaStats): number {
     const from = this.startOf("reaping", graceEnd);
     const live = stats.keys?.live ?? this.toSearch.live;
+    const isHeld = this.obstacles.has("reaping") || this.reaping.objection !== null;
     if (from >= now || from !== this.toSearch.from) {
       this.toSearch = { from, keys: this.keysMax, live };
-    } else if (live > this.toSearch.live && !this.obstacles.has("reaping")) {
+    } else if (live > this.toSearch.live && !isHeld) {
       this.toSearch = { from, keys: this.toSearch.keys + live - this.toSearch.live, live };
     }
     return this.toSearch.keys;

@@ -193,7 +193,7 @@ Deno.test("backlog: tombstones that pile up buy reaping no time", () => {
 });
 
 Deno.test("backlog: live keys that the search must read buy reaping time, unless it is held", () => {
-  const allowedAfterLoad = (isHeld: boolean) => {
+  const allowedAfterLoad = (hold?: "outage" | "objection") => {
     const site = new WatchedSite({ reapIntervalMs: 10_000 });
     const { replica } = site.machine("n1");
     const stats = replica.stats.bind(replica);
@@ -202,13 +202,17 @@ Deno.test("backlog: live keys that the search must read buy reaping time, unless
       ...stats(),
       keys: { live: site.unseenKeys, deleted: 1, oldestDeleteAt },
     });
-    if (isHeld) site.stop("n3");
-    site.watch(10);
+    if (hold === "outage") site.stop("n3");
+    if (hold === "objection") {
+      site.fault({ kind: "key-limit", node: "n3" });
+      site.write("delete", keysOf("absent"));
+    }
+    site.watch(25);
     site.unseenKeys = 400_000;
     site.watch(200);
     return !site.warnings("n1").some(({ code }) => code === "reaping-overdue");
   };
-  assert.deepEqual([allowedAfterLoad(false), allowedAfterLoad(true)], [true, false]);
+  assert.deepEqual([undefined, "outage", "objection"].map(allowedAfterLoad), [true, false, false]);
 });
 
 Deno.test("backlog: a disk that cannot be read makes the scrub overdue", () => {
