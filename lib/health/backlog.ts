@@ -8,8 +8,9 @@
  * more bound. Otherwise a member that keeps failing would hide work that never ends.
  *
  * A bound grows with the work to be done. But what piles up because the work fails buys no time, or
- * under steady writes the bound would grow faster than the clock. Work that is overdue gets no more
- * time until it makes progress.
+ * under steady writes the bound would grow faster than the clock. For example, if six keys a second
+ * could not be copied to a full disk, and each added half a second, repair would never be overdue.
+ * Work that is overdue gets no more time until it makes progress.
  */
 import type { ReplicaStats } from "../dynamo/counters.ts";
 import { sharesOf } from "../dynamo/membership/membership_plan.ts";
@@ -70,11 +71,11 @@ interface Shape {
 
 /** The state of the comparisons with one co-owner. */
 interface Comparison {
-  /** When the last one succeeded. */
+  /** When a comparison last succeeded. */
   readonly at: Micros | null;
-  /** The differing keys that have delayed the next one. The node cannot know how many are left. */
+  /** The differing keys that have delayed the next success. How many are left is unknown. */
   missed: number;
-  /** True if a later one has gone through all its ranges, and has left keys that it cannot repair. */
+  /** True if a comparison since `at` has gone through all its ranges, but some repairs failed. */
   hasLeftKeys: boolean;
 }
 

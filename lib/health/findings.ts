@@ -298,7 +298,7 @@ function conditions(situation: Situation): Cause[] {
       ]),
       code === "recovering" && progress(nodes, situation),
       code === "copies-refused" &&
-      "A full member fails only the requests for keys that it lacks, also gets.",
+      "A full member fails puts and gets only for keys that it does not have.",
     ];
     return [{ code, nodes, cause: clauseAbout(nodes, predicate), details }];
   });

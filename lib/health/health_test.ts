@@ -128,7 +128,7 @@ Deno.test("health: a finding begins with its cost, which is told once", () => {
   ]);
   deepEqual(told({ n1: null, n2: { refusesCopies: true } }, { sloppy: false }), [
     "0.75 75.0% of the keys cannot be written, because n1 is down. Gets of stored keys work.",
-    "0 n2 refuses new keys. A full member fails only the requests for keys that it lacks, also gets.",
+    "0 n2 refuses new keys. A full member fails puts and gets only for keys that it does not have.",
   ]);
   doesNotMatch(told({ n1: null, n2: { warningCodes: ["keys-at-limit"] } }).join(), /puts work/i);
   const alone = {
