@@ -13,7 +13,8 @@ import type { Payload } from "./protocol.ts";
 interface Content {
   readonly key?: string;
   readonly value?: string;
-  readonly siblings?: readonly { readonly value: string | null }[];
+  /** The versions that the message carries. The reply to a write has only their number. */
+  readonly siblings?: readonly { readonly value: string | null }[] | number;
   readonly request?: Content;
   readonly reply?: Content;
 }
@@ -26,7 +27,9 @@ export function payloadOf(message: RecordedMessage, timeline: Timeline): Payload
   if (operations[operation - 1]?.kind === "list") return { key: null, operation, writes: [] };
   const key = operations[operation - 1]?.key ?? content.key ?? (message.about as Content)?.key;
   if (key === undefined) return null;
-  const values = content.siblings?.map(({ value }) => value) ??
-    (content.value === undefined ? [] : [content.value]);
-  return { key, operation, writes: values.map((value) => valueNames.writerOf(value)) };
+  const { siblings, value } = content;
+  const values = typeof siblings === "object"
+    ? siblings.map((version) => version.value)
+    : (value === undefined ? [] : [value]);
+  return { key, operation, writes: values.map((each) => valueNames.writerOf(each)) };
 }

@@ -68,6 +68,11 @@ export type PutResult =
     readonly acks: readonly string[];
     /** The stand-ins that hold the write (`holder`), each with the owner that missed it (`for`). */
     readonly hints: readonly { readonly holder: string; readonly for: string }[];
+    /**
+     * The number of values that the write has left, if there are several, as far as its coordinator
+     * knows. Older nodes never send it.
+     */
+    readonly siblings?: number;
     readonly node: string;
   }
   | { readonly outcome: "failed" | "indeterminate"; readonly error: RequestError };
@@ -197,6 +202,7 @@ export function readPutAnswer(
     acks: Array.isArray(body["acks"]) ? body["acks"].map(String) : [],
     hints: Array.isArray(body["hints"]) ? body["hints"].map(hintOf) : [],
     ...(typeof body["found"] === "boolean" ? { found: body["found"] } : {}),
+    ...(typeof body["siblings"] === "number" ? { siblings: body["siblings"] } : {}),
   };
 }
 

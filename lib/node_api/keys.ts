@@ -74,6 +74,10 @@ export const Written = z.object({
   found: flag(
     "Only for a delete without a context: whether its read met a value. Older nodes leave it out",
   ).exactOptional(),
+  siblings: integer(
+    "The number of values that the write has left at its coordinator, if there are several. " +
+      "Older nodes leave it out",
+  ).exactOptional(),
   replicas: z.array(ReplicaTrace)
     .describe("Only with Accept: application/json: what each replica did").exactOptional(),
   seen: z.object({ clock, dots: z.array(dot).describe("Beyond the clock").optional() }).describe(

@@ -62,3 +62,23 @@ Deno.test("only a delete without a context says `found`, at any node and in a ba
     }
   });
 });
+
+Deno.test("a write counts the values that it leaves, at any node and in a batch", async () => {
+  await simulate({ nodes: 5 }, async (cluster) => {
+    for (const multiplex of [false, true]) {
+      const client = cluster.client({ multiplex, nodes: ["n1"] });
+      const coordinators = await Promise.all([..."abcdefgh"].map(async (letter) => {
+        const key = `${letter}-${multiplex}`;
+        const first = await client.put(key, "1", { w: 3 });
+        const second = await client.put(key, "2", { w: 3 });
+        const third = await client.put(key, "3", { w: 3 });
+        const deleted = await client.delete(key, { ...first, w: 3 });
+        assert.deepEqual([second.siblings, third.siblings, deleted.siblings], [2, 3, 2]);
+        const merged = await client.put(key, "4", await client.get(key));
+        for (const single of [first, merged]) assert.ok(!("siblings" in single));
+        return second.coordinator;
+      }));
+      assert.ok(new Set(coordinators).size > 1, "some puts were forwarded");
+    }
+  });
+});

@@ -33,7 +33,13 @@ const CONTEXT_IN = {
   [CONTEXT_HEADER]:
     "From the last read or write of the key. A write without it is concurrent with all others",
 };
-const WRITTEN = { schema: "Written", headers: CONTEXT_OUT } as const;
+const WRITTEN = {
+  schema: "Written",
+  headers: {
+    ...CONTEXT_OUT,
+    "X-Dynamo-Siblings": "The number of values that the write has left, if there are several",
+  },
+} as const;
 
 /** The error answers that gets, puts and deletes have in common, for the OpenAPI document. */
 const FAILURES: Readonly<Record<number, DocumentedAnswer>> = {

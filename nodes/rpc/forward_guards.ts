@@ -75,6 +75,7 @@ export const CLIENT_REPLY: g.Guard<ClientReply> = g.variants<ClientReply, "statu
     acks: g.list(ID),
     hints: g.list(g.object({ holder: ID, for: ID })),
     found: g.optional(g.BOOLEAN),
+    siblings: g.optional(g.COUNT),
   }),
   error: ERROR_DATA,
 });

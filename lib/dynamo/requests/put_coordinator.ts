@@ -21,7 +21,7 @@ import type { Guarding } from "../types/guards.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import { assert } from "../util/assert.ts";
 import type { Dot } from "../versions/clock.ts";
-import type { CausalContext, Siblings } from "../versions/versions.ts";
+import { type CausalContext, type Siblings, valuesOf } from "../versions/versions.ts";
 import { ReplicaResponses } from "./replica_responses.ts";
 import type { ResolvedOptions } from "./request_options.ts";
 
@@ -102,7 +102,7 @@ export class PutCoordinator {
     const acks = [...this.responses.answerers];
     const { w } = this.options;
     assert(acks.length >= w, "a write is acknowledged by W nodes", w, acks);
-    return {
+    const reply: WriteReply = {
       status: "written",
       key: this.key,
       context: this.replyContext,
@@ -111,5 +111,7 @@ export class PutCoordinator {
       hints: this.placement.hintsAt(acks),
       replicas: this.options.traced ? this.responses.traces() : [],
     };
+    const siblings = valuesOf(this.siblings).length;
+    return siblings > 1 ? { ...reply, siblings } : reply;
   }
 }

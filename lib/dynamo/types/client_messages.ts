@@ -103,6 +103,11 @@ export interface WriteReply {
    * older releases leave the field out.
    */
   readonly found?: boolean;
+  /**
+   * The number of values that the coordinator holds for the key after the write. Set only if there
+   * are several. Other replicas may hold further ones. Nodes of older releases leave the field out.
+   */
+  readonly siblings?: number;
 }
 
 export interface ErrorReply {

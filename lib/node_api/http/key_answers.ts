@@ -42,6 +42,8 @@ const VALUE_HEADERS = {
   "vary": "accept",
 };
 
+const SIBLINGS_HEADER = "x-dynamo-siblings";
+
 const RAW_NOTE = "This is an envelope. Add ?raw to the URL to get the stored value itself.";
 
 /** Where a call came from: a request, whose headers choose the answer's form, or a batch's line. */
@@ -69,12 +71,21 @@ function answerWritten(
   reply: WriteReply,
   { tokens }: AnswerOptions,
 ): HttpAnswer {
-  const { key, coordinator, acks, hints, replicas, found } = reply;
+  const { key, coordinator, acks, hints, replicas, found, siblings } = reply;
   const context = tokens.seal(key, reply.context).token;
-  const body: Shape<"Written"> = request !== "line" && wantsJson(request)
-    ? { key, context, coordinator, acks, hints, replicas, seen: seenIn(reply.context) }
-    : { key, context, coordinator, acks, hints };
-  return jsonAnswer(found === undefined ? body : { ...body, found }, { [CONTEXT_HEADER]: context });
+  const body: Shape<"Written"> = {
+    key,
+    context,
+    coordinator,
+    acks,
+    hints,
+    ...request !== "line" && wantsJson(request) && { replicas, seen: seenIn(reply.context) },
+    ...found !== undefined && { found },
+    ...siblings !== undefined && { siblings },
+  };
+  const headers: Record<string, string> = { [CONTEXT_HEADER]: context };
+  if (siblings !== undefined) headers[SIBLINGS_HEADER] = `${siblings}`;
+  return jsonAnswer(body, headers);
 }
 
 function answerRead(request: CallSource, reply: ReadReply, options: AnswerOptions): HttpAnswer {
@@ -111,7 +122,7 @@ function answerRead(request: CallSource, reply: ReadReply, options: AnswerOption
   const headers: Record<string, string> = {
     ...VALUE_HEADERS,
     [CONTEXT_HEADER]: sealed.token,
-    "x-dynamo-siblings": `${siblings.length}`,
+    [SIBLINGS_HEADER]: `${siblings.length}`,
     // A JSON answer also has details of this particular read, so its ETag can only be weak.
     etag: json || many ? `W/"${sealed.tag}-json"` : `"${sealed.tag}"`,
   };
