@@ -13,7 +13,8 @@ import { SeededRandom } from "../random/seeded.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
 import { RealWork } from "./real_work.ts";
 import type { SimulatedAnswer } from "./simulated_answers.ts";
-import { nodeOf, type SharedClientState, SimulatedHost } from "./simulated_host.ts";
+import type { SharedClientState } from "./shared_client_state.ts";
+import { nodeOf, SimulatedHost } from "./simulated_host.ts";
 
 /**
  * What a server has done: it has listened, got a connection, or answered with a status below 500.

@@ -9,7 +9,7 @@ import { ScenarioError } from "../config/fields.ts";
 import type { ClientReply, ErrorReply } from "../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import type { ListReply } from "../dynamo/types/listing.ts";
-import type { CausalContext, Version } from "../dynamo/versions/versions.ts";
+import type { CausalContext } from "../dynamo/versions/versions.ts";
 import { DURATION_MS_MAX } from "../faults/faults.ts";
 import { allowOf, wrongMethod } from "../node_api/http/allow.ts";
 import { type HttpAnswer, jsonAnswer, problemAnswer } from "../node_api/http/answers.ts";
@@ -39,6 +39,7 @@ import type { Operation } from "../simulation/workload/history.ts";
 import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
 import { charactersOf, textIn } from "../text/bytes.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
+import type { SharedClientState } from "./shared_client_state.ts";
 import {
   aborted,
   connectionFailed,
@@ -47,24 +48,6 @@ import {
   timedOut,
 } from "./simulated_answers.ts";
 import { type OnAnswer, sendBatch, SERVED } from "./simulated_batch.ts";
-
-/** The state that all clients of one run share. One client may use a context that another read. */
-export class SharedClientState {
-  /** The value of each put, by operation id. The nodes store only that id, for the checkers. */
-  readonly values = new Map<number, Pick<Version, "value" | "contentType">>();
-  /**
-   * The token for each pair of key and context. Equal contexts get equal tokens, as on real nodes.
-   */
-  readonly tokens = new Map<string, string>();
-  /** For each context token, its key and the start time of the last request that returned it. */
-  readonly contexts = new Map<string, { readonly key: string; readonly atUs: number }>();
-  /** The ids of the operations that their callers aborted. The nodes still carry them out. */
-  readonly aborted = new Set<number>();
-  /** The name of the process that sent each operation, by operation id. */
-  readonly senders = new Map<number, string>();
-  /** The object that limits the concurrent batch lines of each node, by node id. */
-  readonly batchLimiters = new Map<string, BatchLimiter>();
-}
 
 /** The duration of a request that never reaches the protocol core, such as `GET /ring`. */
 const ROUND_TRIP_MS = 1;

@@ -8,7 +8,7 @@ import { type Cluster, clusterOf } from "./cluster.ts";
 import { type AnchoredFault, type Draw, DrawnFaults } from "./drawn_faults.ts";
 import { Processes } from "./processes/processes.ts";
 import type { Setting } from "./setting.ts";
-import { SharedClientState } from "./simulated_host.ts";
+import { SharedClientState } from "./shared_client_state.ts";
 import { Sandbox, type ServerUse } from "./sandbox.ts";
 import {
   finishPendingWork,
