@@ -30,6 +30,7 @@ import {
   type RangeLost,
   readGetAnswer,
   readPutAnswer,
+  type Refusal,
   refused,
   type ResolvedGetResult,
   withRangeLostOf,
@@ -63,6 +64,7 @@ type GetResultWith<Resolve> = Resolve extends null ? GetResult<StoredValue> : Re
 
 const TIMEOUT_MS = 5_000;
 const RING_MAX_AGE_MS = 10_000;
+const REPLACE_WITH_CONTEXT = "a put takes either replace or a context: it has both";
 /** The key under which this package passes options that users cannot set. */
 const INTERNAL = Symbol("internal");
 type AllOptions = ClientOptions & {
@@ -166,12 +168,25 @@ export class DynamoClient<Given extends "resolve" = never> {
     return await this.read(key, options, this.begin(options));
   }
 
-  /** Writes a key. Rejects with a `TypeError` if the value cannot be stored without loss. */
-  async put(key: string, value: NewValue, options: PutOptions = {}): Promise<PutResult> {
+  /**
+   * Writes a key. Rejects with a `TypeError` if the value cannot be stored without loss. With
+   * `replace`, nothing is written if the read fails, and a lost range is treated as in `update`.
+   */
+  async put(
+    key: string,
+    value: NewValue,
+    options: PutOptions = {},
+  ): Promise<PutResult & RangeLost> {
     const deadline = this.begin(options);
-    const body = await encoded(value, "a value");
-    const contentType = options.contentType ?? body.contentType;
-    return await this.write("PUT", key, { value: body.value, contentType }, options, deadline);
+    const given = await encoded(value, "a value");
+    const body = { value: given.value, contentType: options.contentType ?? given.contentType };
+    if (!options.replace) return await this.write("PUT", key, body, options, deadline);
+    if ((options.context ?? null) !== null) {
+      const { refusal, tried } = await neverSent(REPLACE_WITH_CONTEXT, deadline);
+      return failure(refusal, tried);
+    }
+    const read = baseOfChange(await this.read(key, { ...options, resolve: null }, deadline));
+    return read.outcome === "ok" ? await this.putOver(read, key, body, options, deadline) : read;
   }
 
   /**
@@ -211,11 +226,7 @@ export class DynamoClient<Given extends "resolve" = never> {
       return withRangeLostOf(read, { outcome: "ok", unchanged: true } as const);
     }
     const body = await encoded(changed.value, "the result of a change", options.contentType);
-    const { context } = read;
-    return withRangeLostOf(
-      read,
-      await this.write("PUT", key, body, { ...options, context }, deadline),
-    );
+    return await this.putOver(read, key, body, options, deadline);
   }
 
   /**
@@ -278,6 +289,19 @@ export class DynamoClient<Given extends "resolve" = never> {
     return readable(
       result({ outcome: "ok", found: true, value, contentType, context, siblings, node }),
     );
+  }
+
+  /** Writes a value in place of the versions that `read` has found. */
+  private async putOver(
+    read: RangeLost & { readonly context: ContextToken | null },
+    key: string,
+    body: Sibling,
+    options: PutOptions,
+    deadline: Deadline,
+  ): Promise<PutResult & RangeLost> {
+    const { context } = read;
+    const written = await this.write("PUT", key, body, { ...options, context }, deadline);
+    return withRangeLostOf(read, written);
   }
 
   private async write(
@@ -362,7 +386,10 @@ function sessionOf(
   return { timing, dispatcher, contexts: new Map() };
 }
 
-async function neverSent(wrong: string, deadline: Deadline): Promise<Asked> {
+async function neverSent(
+  wrong: string,
+  deadline: Deadline,
+): Promise<Asked & { readonly refusal: Refusal }> {
   // Yield to the event loop, so that a caller's retry loop cannot block the rest of the program.
   await deadline.pause(0);
   return { tried: [], refusal: refused("invalid", wrong, true) };

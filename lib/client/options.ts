@@ -90,6 +90,11 @@ export interface DeleteOptions extends CommonOptions {
    */
   readonly isIdempotent?: boolean;
 }
-export interface PutOptions extends DeleteOptions {
+export interface PutOptions extends DeleteOptions, Pick<GetOptions, "r" | "pr"> {
   readonly contentType?: string;
+  /**
+   * Set this to read the key first, with `r` and `pr`, and replace the values that are found. It
+   * cannot be combined with a `context`. Two such puts at once may still leave siblings.
+   */
+  readonly replace?: boolean;
 }

@@ -171,6 +171,8 @@ export class StateWriter<State> {
   ): Promise<PutResult> {
     const put = await this.client.put(this.key, part, {
       ...next(),
+      // A caller's `replace` would drop the siblings that this writer has not merged.
+      replace: false,
       context: rest.length === 0 ? context : null,
       contentType: JSON_TYPE,
       isIdempotent: true,

@@ -34,6 +34,7 @@ export const CALL_OPTIONS: KnownOptions = {
   subject: "A call of a client or writer",
   names: [
     "context",
+    "replace",
     "r",
     "pr",
     "w",

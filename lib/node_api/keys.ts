@@ -78,6 +78,10 @@ export const Written = z.object({
     "The number of values that the write has left at its coordinator, if there are several. " +
       "Older nodes leave it out",
   ).exactOptional(),
+  rangeLost: z.literal(true).describe(
+    "Only for a put with replace whose read found no value in a lost range: an old value may " +
+      "come back as a sibling",
+  ).exactOptional(),
   replicas: z.array(ReplicaTrace)
     .describe("Only with Accept: application/json: what each replica did").exactOptional(),
   seen: z.object({ clock, dots: z.array(dot).describe("Beyond the clock").optional() }).describe(

@@ -5,8 +5,9 @@
 import { bytesOfBase64 as decoded } from "../client/base64.ts";
 import type { ClientHost } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
+import type { Refusal } from "../client/results.ts";
 import { ScenarioError } from "../config/fields.ts";
-import type { ClientReply, ErrorReply } from "../dynamo/types/client_messages.ts";
+import type { ClientReply, ErrorReply, ReadReply } from "../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import type { ListReply } from "../dynamo/types/listing.ts";
 import type { CausalContext } from "../dynamo/versions/versions.ts";
@@ -33,6 +34,7 @@ import {
   tooLarge,
 } from "../node_api/http/key_requests.ts";
 import { LIST_PATH, listAnswer, readListRequest } from "../node_api/http/listing.ts";
+import { putAfter } from "../node_api/http/replace.ts";
 import { type Target, TargetError, targetOf } from "../node_api/http/request_target.ts";
 import type { SeededRandom } from "../random/seeded.ts";
 import type { Operation } from "../simulation/workload/history.ts";
@@ -246,26 +248,70 @@ export class SimulatedHost implements ClientHost {
     asked: LineCall,
     end: OnAnswer,
   ): HttpAnswer | Wait {
+    const { key, token, value } = asked;
+    const contextOf = token === null ? null : this.open(key, token);
+    if (value.length > VALUE_BYTES_MAX) return tooLarge(value.length);
+    return asked.replace
+      ? this.sendReplace(request, node, head, asked, end)
+      : this.sendOperation(request, node, head, { ...asked, contextOf }, end);
+  }
+
+  /** `contextOf` is the start time of the operation whose context the call sends, if it has one. */
+  private sendOperation(
+    request: NodeRequest,
+    node: string,
+    head: CallSource,
+    asked: LineCall & { readonly contextOf: number | null },
+    end: OnAnswer,
+  ): Wait {
     const { live, shared } = this;
-    const { method, key, options, token, contentType, value: bytes } = asked;
-    const context = token === null ? {} : { contextOf: this.open(key, token) };
-    if (bytes.length > VALUE_BYTES_MAX) return tooLarge(bytes.length);
+    const { method, key, options, contextOf, contentType, value: bytes } = asked;
     const text = textIn(bytes);
     const base64 = btoa(charactersOf(bytes));
     const valueField = text === null ? { valueBase64: base64 } : { value: text };
     const value = method === "put" ? valueField : {};
-    const act = ACTS[method][token === null ? 0 : 1];
-    const given = { act, key, node, options, ...value, ...context };
+    const act = ACTS[method][contextOf === null ? 0 : 1];
+    const given = { act, key, node, options, ...value, ...contextOf !== null && { contextOf } };
     const wait = this.ask(
       request,
       given,
       end,
-      (reply, operation) => this.answerTo(head, asked, operation, reply as ClientReply),
+      (reply, operation) => end(this.answerTo(head, asked, operation, reply as ClientReply)),
     );
     if (!live.isOver) {
       shared.values.set(live.run.driver.history.size, { value: base64, contentType });
     }
     return wait;
+  }
+
+  /** Carries out a put with `replace`. The run records it as a get and a put. */
+  private sendReplace(
+    request: NodeRequest,
+    node: string,
+    head: CallSource,
+    asked: LineCall,
+    end: OnAnswer,
+  ): Wait {
+    const { live, shared } = this;
+    const { key, options } = asked;
+    const { timeoutMs = live.scenario.config.timeoutMs } = options;
+    const startedMs = this.nowMs();
+    // The client is connected from the get on, so a node that goes down cannot refuse the put.
+    const endPut: OnAnswer = (answer) =>
+      end("error" in answer && answer.definite ? connectionFailed(node, "reset") : answer);
+    let isKept = true;
+    let wait = this.ask(request, { act: "get", key, node, options }, end, (reply, get) => {
+      const tookMs = this.nowMs() - startedMs;
+      const put = putAfter(asked, reply as ReadReply | ErrorReply, tookMs, timeoutMs);
+      if ("status" in put) return end(put);
+      const contextOf = reply.status === "read" && reply.context !== null ? get.startedAt : null;
+      const rest = { ...request, timeoutMs: Math.max(0, request.timeoutMs - tookMs) };
+      wait = this.sendOperation(rest, node, head, { ...put, contextOf }, endPut);
+      wait.keepAlive(isKept);
+      const sender = shared.senders.get(get.id);
+      if (sender !== undefined) shared.senders.set(live.run.driver.history.size, sender);
+    });
+    return { cancel: () => wait.cancel(), keepAlive: (kept) => wait.keepAlive(isKept = kept) };
   }
 
   private sendForListing(
@@ -284,23 +330,23 @@ export class SimulatedHost implements ClientHost {
       request,
       given,
       end,
-      (reply) => listAnswer(prefix, reply as ListReply | ErrorReply),
+      (reply) => end(listAnswer(prefix, reply as ListReply | ErrorReply)),
     );
   }
 
-  /** Adds the request to the run as an operation. `toAnswer` turns the core's reply into HTTP. */
+  /** Adds the request to the run as an operation. `onFailure` is called if no reply arrives. */
   private ask(
     { timeoutMs }: NodeRequest,
     given: Omit<ScriptedOperation, "atUs" | "client">,
-    end: OnAnswer,
-    toAnswer: (reply: ClientReply | ListReply, operation: Operation) => HttpAnswer,
+    onFailure: (why: Refusal) => void,
+    onReply: (reply: ClientReply | ListReply, operation: Operation) => void,
   ): Wait {
     const { client, live, shared } = this;
     const waitMs = Math.min(timeoutMs, DURATION_MS_MAX);
     const wait = live.request({ ...given, client, waitMs }, (operation, outcome) => {
-      if (outcome === null) end(timedOut(given.node, waitMs));
-      else if (outcome.kind !== "reply") end(connectionFailed(given.node, outcome.kind));
-      else end(toAnswer(outcome.reply, operation));
+      if (outcome === null) onFailure(timedOut(given.node, waitMs));
+      else if (outcome.kind !== "reply") onFailure(connectionFailed(given.node, outcome.kind));
+      else onReply(outcome.reply, operation);
     });
     const id = live.run.driver.history.size;
     if (live.isOver) return wait;

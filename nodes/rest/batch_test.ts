@@ -66,10 +66,13 @@ async function transcript(send, config) {
           timeoutMs: 0.5,
         }),
         ...method === "put" && pick({ value: `\ufeff${id}é` }, { valueBase64: "AP8=" }),
+        ...method === "put" && id % 5 === 0 && { replace: true },
         ...pick({}, {}, { contentType: " text/csv" }, { contentType: "é" }),
       });
       contexts[key] = context ?? contexts[key];
-      const values = siblings?.map((each) => [each.value, each.valueBase64, each.contentType]);
+      const values = method === "get"
+        ? siblings?.map((each) => [each.value, each.valueBase64, each.contentType])
+        : siblings;
       told.push({
         ...answer,
         context: typeof context,

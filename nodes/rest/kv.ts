@@ -1,5 +1,11 @@
 /** The routes of `/kv/{key}`: get, put and delete over HTTP. */
-import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_messages.ts";
+import type {
+  ClientReply,
+  ClientRequest,
+  ErrorReply,
+  PutRequest,
+  ReadReply,
+} from "../../lib/dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { type HttpAnswer, problemAnswer, responseOf } from "../../lib/node_api/http/answers.ts";
 import type { LineCall } from "../../lib/node_api/http/batch_lines.ts";
@@ -16,6 +22,7 @@ import {
   REFUSED_HEADERS,
   tooLarge,
 } from "../../lib/node_api/http/key_requests.ts";
+import { putAfter } from "../../lib/node_api/http/replace.ts";
 import { decodedValue, encodedValue } from "../codec/decoded_values.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { readBody, type UnreadBody } from "../http/request_body.ts";
@@ -102,6 +109,8 @@ export function kvRoutes({ config }: NodeService, kv: KvHandlers): RouteTable {
       description:
         `Stores the body, at most ${VALUE_BYTES_MAX} bytes, and its Content-Type. With the ` +
         "context of a read it replaces what was read; without a context it becomes a sibling. " +
+        "With `?replace` the node reads the key itself, and puts with that context, both within " +
+        "one timeout. That is no conditional put: two at once may leave siblings. " +
         "The status is 200 for a new key too: a write does not look whether there is a value. " +
         `Refused, because a node does not implement them: ${namesOf(REFUSED_HEADERS.put)}, ` +
         "Content-Encoding. A node stores only as many bytes at once as it can within the timeout, and " +
@@ -149,7 +158,7 @@ export function unreadAnswer(body: UnreadBody, ifTooLarge: HttpAnswer): HttpAnsw
   return problemAnswer(body.kind === "broken" ? "invalid" : body.kind, body.detail);
 }
 
-type Opened = Pick<ClientRequest & { method: "put" }, "context" | "fastest">;
+type Opened = Pick<PutRequest, "context" | "fastest">;
 
 /** Carries out gets, puts and deletes, alone or from a batch. Throws if a context is invalid. */
 export class KvHandlers {
@@ -192,26 +201,51 @@ export class KvHandlers {
     opened: Opened,
     bytes: Uint8Array,
   ): Promise<HttpAnswer> {
-    const { key, options, contentType } = asked;
     const { config, meter } = this.service;
     const { length } = bytes;
-    const timeoutMs = await this.budget.take(length, options.timeoutMs ?? config.timeoutMs);
+    const timeoutMs = await this.budget.take(length, asked.options.timeoutMs ?? config.timeoutMs);
     if (typeof timeoutMs === "string") {
       meter.load.offered++;
       return problemAnswer("overloaded", timeoutMs);
     }
     const value = encodedValue(bytes);
-    const answer = await this.write(source, asked, {
-      ...options,
+    const request: PutRequest = {
+      ...asked.options,
       timeoutMs,
       method: "put",
-      key,
+      key: asked.key,
       value,
-      contentType,
+      contentType: asked.contentType,
       ...opened,
-    });
+    };
+    const answer = asked.replace
+      ? await this.replace(source, asked, request, timeoutMs)
+      : await this.write(source, asked, request);
     this.budget.release(length);
     return answer;
+  }
+
+  private async replace(
+    source: CallSource,
+    asked: KeyRequest,
+    request: PutRequest,
+    timeoutMs: number,
+  ): Promise<HttpAnswer> {
+    const { config, gate } = this.service;
+    const startedAtMs = performance.now();
+    const get = { ...asked.options, timeoutMs, method: "get", key: asked.key } as const;
+    const read = await this.ask(get) as ReadReply | ErrorReply;
+    // The read may be the first call to reach a member that requires a token.
+    if (gate.whyClosed !== null) return problemAnswer("not-ready", gate.whyClosed);
+    const put = putAfter(asked, read, performance.now() - startedAtMs, timeoutMs);
+    if ("status" in put) return put;
+    const { context = null, answerers: [fastest] = [] } = read.status === "read" ? read : {};
+    return await this.write(source, put, {
+      ...request,
+      ...put.options,
+      context,
+      ...config.coordinator === "fastest" && fastest !== undefined && { fastest },
+    });
   }
 
   private async delete(source: CallSource, asked: KeyRequest): Promise<HttpAnswer> {

@@ -171,7 +171,7 @@ for (
   const [path, init, wrong] of [
     ["/kv/k?r=2", {}, /r must be a whole number from 1 to 1: current value is '2'/],
     ["/kv/k?w=1", {}, /unknown parameter 'w': allowed here are r, pr, sloppy, timeoutMs/],
-    ["/kv/k?r=1", { method: "PUT", body: "x" }, /unknown parameter 'r'/],
+    ["/kv/k?r=1", { method: "PUT", body: "x" }, /takes r only with replace/],
     ["/kv/%zz", {}, /percent-encoding/],
     ["/kv/a/b", {}, /%2F/],
     ["/kv/", {}, /1 to 1024 bytes/],

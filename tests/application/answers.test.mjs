@@ -43,6 +43,12 @@ async function answersOf({ urls: [url] }) {
     await ask("GET", `/kv/k${query}`, { accept: "application/json, text/plain, */*" });
   }
   await ask("PUT", "/kv/new?raw", json, "v");
+  await ask("PUT", "/kv/new", {}, "sibling");
+  for (const query of ["replace", "replace&r=1", "r=1"]) {
+    await ask("PUT", `/kv/new?${query}`, {}, "v");
+  }
+  await ask("PUT", "/kv/k?replace", withContext(read), "v");
+  await ask("GET", "/kv/new");
   await ask("PUT", "/kv/k", json, Uint8Array.of(0, 255));
   await ask("DELETE", "/kv/k?pretty", withContext(await ask("GET", "/kv/k")));
   await ask("GET", "/kv/k");

@@ -150,7 +150,7 @@ Deno.test("client: changes go on in a lost range, and merge with the disk that r
       return read.outcome === "failed" && read.error.code === "range-lost" &&
         read.error.tried.length === 1;
     };
-    for (const key of ["text", "kept-writer", "new-writer", "set"]) {
+    for (const key of ["text", "replaced", "kept-writer", "new-writer", "set"]) {
       await until(`${key} is lost`, () => isLost(key));
     }
     const fresh = new CounterWriter(client, "new-writer");
@@ -174,6 +174,7 @@ Deno.test("client: changes go on in a lost range, and merge with the disk that r
     });
     const changes = await Promise.all([
       client.update("text", (current) => `new after ${current}`),
+      client.put("replaced", "new", { replace: true }),
       old.add(1),
       fresh.add(2),
       set.remove("milk"),

@@ -19,6 +19,7 @@ import {
   type KeyRequest,
   refuseHeaders,
   type RequestHead,
+  takeReplace,
   tooLarge,
 } from "./key_requests.ts";
 import { checkedKey, cut, readQuery, type Target, TargetError } from "./request_target.ts";
@@ -214,18 +215,19 @@ function idOf(id: unknown): string | number {
 /** Parses a line's fields. Null counts as absent, so any answer's `context` can be sent back. */
 function callOf(method: Line["method"], fields: Fields, reading: LineReading): Line["call"] {
   const key = checkedKey(textOf("key", fields["key"]));
-  const options = optionsIn(fields, reading.queries[method] as KeyQueries["delete"]);
+  const options = optionsIn(fields, reading.queries[method] as KeyQueries["put"]);
   // These fields correspond to headers, so they are trimmed as header values are.
   const header = (name: string): string | null =>
     (fields[name] ?? null) === null ? null : textOf(name, fields[name]).trim();
   const token = method === "get" ? null : header("context");
   const contentType = method === "put" ? contentTypeOf(header("contentType")) : "";
+  const replace = method === "put" && takeReplace(options, token);
   const value = valueIn(method, fields, reading);
   if (value.length > VALUE_BYTES_MAX) return tooLarge(value.length);
-  return { method, key, options, token, contentType, value };
+  return { method, key, options, token, contentType, replace, value };
 }
 
-function optionsIn(fields: Fields, parameters: KeyQueries["delete"]): KeyRequest["options"] {
+function optionsIn(fields: Fields, parameters: KeyQueries["put"]): KeyRequest["options"] {
   const options: Record<string, unknown> = {};
   for (const name in fields) {
     const given = fields[name];

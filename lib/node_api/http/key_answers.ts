@@ -51,11 +51,11 @@ export type CallSource = RequestHead | "line";
 
 export function keyAnswer(
   request: CallSource,
-  { method, key }: KeyRequest,
+  { method, key, rangeLost }: KeyRequest,
   reply: ClientReply,
   options: AnswerOptions,
 ): HttpAnswer {
-  if (reply.status === "written") return answerWritten(request, reply, options);
+  if (reply.status === "written") return answerWritten(request, reply, rangeLost, options);
   const { config: { mode }, tokens } = options;
   const answer = reply.status === "read" ? answerRead(request, reply, options) : errorAnswer(
     reply.error,
@@ -69,6 +69,7 @@ export function keyAnswer(
 function answerWritten(
   request: CallSource,
   reply: WriteReply,
+  rangeLost: KeyRequest["rangeLost"],
   { tokens }: AnswerOptions,
 ): HttpAnswer {
   const { key, coordinator, acks, hints, replicas, found, siblings } = reply;
@@ -82,6 +83,7 @@ function answerWritten(
     ...request !== "line" && wantsJson(request) && { replicas, seen: seenIn(reply.context) },
     ...found !== undefined && { found },
     ...siblings !== undefined && { siblings },
+    ...rangeLost && { rangeLost },
   };
   const headers: Record<string, string> = { [CONTEXT_HEADER]: context };
   if (siblings !== undefined) headers[SIBLINGS_HEADER] = `${siblings}`;

@@ -43,6 +43,10 @@ export interface KeyRequest {
   readonly token: string | null;
   /** The content type of a put's value. It is empty for other methods. */
   readonly contentType: string;
+  /** True for a put that reads the key first, and replaces what it finds: see `replace.ts`. */
+  readonly replace: boolean;
+  /** Set for the put that follows such a read, if the read found no value in a lost range. */
+  readonly rangeLost?: true;
 }
 
 const CONDITION_ADVICE = "send the X-Dynamo-Context of a read, and the write replaces only that";
@@ -75,19 +79,40 @@ export function readKeyRequest(
 ): KeyRequest | HttpAnswer {
   const { headers } = request;
   const key = keyOf(target);
-  const options = readQuery(target.query, queries[method] as typeof queries.delete);
+  const options = readQuery(target.query, queries[method] as typeof queries.put);
   // The options go on to the core and to peers, but `raw` only affects the answer's format.
   if (options.raw !== undefined) delete options.raw;
   refuseHeaders(request, REFUSED_HEADERS[method]);
   const token = method === "get" ? null : headers.get(CONTEXT_HEADER);
-  if (method !== "put") return { method, key, options, token, contentType: "" };
+  if (method !== "put") return { method, key, options, token, contentType: "", replace: false };
+  const replace = takeReplace(options, token);
   const encoding = headers.get("content-encoding");
   if (encoding !== null && encoding.toLowerCase() !== "identity") {
     const detail = `Content-Encoding is not kept with a value: it is '${encoding.slice(0, 60)}'. ` +
       "Leave it out, and name the compressed format in Content-Type";
     return problemAnswer("unsupported-media-type", detail, {}, { "accept-encoding": "identity" });
   }
-  return { method, key, options, token, contentType: contentTypeOf(headers.get("content-type")) };
+  const contentType = contentTypeOf(headers.get("content-type"));
+  return { method, key, options, token, contentType, replace };
+}
+
+/**
+ * Returns a put's parameter `replace`, and removes it from the options, which go on to the core.
+ * Throws {@link TargetError} if the parameter does not fit the rest of the request.
+ */
+export function takeReplace(
+  options: RequestOptions & { replace?: boolean },
+  token: string | null,
+): boolean {
+  const { replace, r, pr } = options;
+  if (replace !== undefined) delete options.replace;
+  if (replace && token !== null) {
+    throw new TargetError("a put takes either replace or a context: it has both");
+  }
+  if (!replace && (r ?? pr) !== undefined) {
+    throw new TargetError(`a put takes ${r === undefined ? "pr" : "r"} only with replace`);
+  }
+  return replace === true;
 }
 
 /** Returns the content type to store with a value. Throws {@link TargetError} if it is invalid. */
@@ -144,10 +169,14 @@ export function keyQueries({ n }: ClusterConfig) {
     w: replies("W", 1, "acknowledgements to wait for, 1 to N"),
     pw: replies("PW", 0, ofPrimaries),
   };
-  // A delete also takes the read parameters, because without a context it reads first.
+  const replace = onOrOff(
+    "Read the key first, with r and pr, and replace the values found. Not with a context",
+  );
+  // Writes take the read parameters too. A delete without a context reads first, as does a put with
+  // `replace`.
   return {
     get: { ...read, ...common },
-    put: { ...write, ...common },
+    put: { ...write, replace, ...read, ...common },
     delete: { ...write, ...read, ...common },
   };
 }
