@@ -173,7 +173,10 @@ export const print = (line: string) => writeAll(Deno.stdout, `${line}\n`);
 export const log = (line: string) => writeAll(Deno.stderr, `${line}\n`);
 
 /** Writes synchronously, so that nothing is lost when the process exits right afterwards. */
-export function writeAll(to: { writeSync(bytes: Uint8Array): number }, text: string): void {
-  let bytes = new TextEncoder().encode(text);
+export function writeAll(
+  to: { writeSync(bytes: Uint8Array): number },
+  content: string | Uint8Array,
+): void {
+  let bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
   while (bytes.length > 0) bytes = bytes.subarray(to.writeSync(bytes));
 }

@@ -29,15 +29,26 @@ export async function readChosenFile(
  * spreadsheets and Windows programs write. A byte-order mark is dropped.
  */
 export function fileText(bytes: Uint8Array): string {
+  return decodedFile(bytes).text;
+}
+
+type Encoding = "utf-8" | "utf-16le" | "utf-16be" | "windows-1252";
+
+/** Like {@link fileText}, but also names the encoding. Windows-1252 is only a guess. */
+export function decodedFile(bytes: Uint8Array): { text: string; encoding: Encoding } {
+  const decode = (encoding: Encoding, fatal = false) => ({
+    text: new TextDecoder(encoding, { fatal }).decode(bytes),
+    encoding,
+  });
   const [first, second] = bytes;
   // UTF-16 without a byte-order mark is recognised by the zero byte in its first character.
   const isLittleEndian = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
   const isBigEndian = (first === 0xfe && second === 0xff) || (first === 0 && second !== 0);
-  if (isLittleEndian) return new TextDecoder("utf-16le").decode(bytes);
-  if (isBigEndian) return new TextDecoder("utf-16be").decode(bytes);
+  if (isLittleEndian) return decode("utf-16le");
+  if (isBigEndian) return decode("utf-16be");
   try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    return decode("utf-8", true);
   } catch {
-    return new TextDecoder("windows-1252").decode(bytes);
+    return decode("windows-1252");
   }
 }

@@ -14,7 +14,7 @@ import type { Access } from "./access.ts";
 import { memberNamed } from "../../cluster/client/members.ts";
 import { askerOf } from "./findings.ts";
 import { ruleWarnings } from "./one_at_a_time.ts";
-import { log, print, report, table, wrapped } from "./output.ts";
+import { isConfirmed, log, print, report, table, wrapped } from "./output.ts";
 
 export interface ChangeFlags {
   readonly weight?: number;
@@ -108,10 +108,8 @@ export async function confirm(lines: readonly string[]): Promise<void> {
         "--dry-run to only see it",
     );
   }
-  log(...lines, "Commit this plan? [y/N]");
-  const line = new Uint8Array(1_024);
-  const length = await Deno.stdin.read(line) ?? 0;
-  if (/^y(es)?$/i.test(new TextDecoder().decode(line.subarray(0, length)).trim())) return;
+  log(...lines);
+  if (await isConfirmed("Commit this plan?")) return;
   throw new ClusterError("failed", "cancelled: nothing has changed");
 }
 

@@ -31,6 +31,14 @@ export function log(...lines: readonly string[]): void {
   write(Deno.stderr, lines);
 }
 
+/** Asks a question at the terminal, and returns true if the answer is yes. */
+export async function isConfirmed(question: string): Promise<boolean> {
+  log(`${question} [y/N]`);
+  const line = new Uint8Array(1_024);
+  const length = await Deno.stdin.read(line) ?? 0;
+  return /^y(es)?$/i.test(new TextDecoder().decode(line.subarray(0, length)).trim());
+}
+
 /** Prints the result: with `--json` as one line of JSON, otherwise as `lines`. */
 export function report(isJson: boolean, result: object, lines: readonly string[]): void {
   write(Deno.stdout, isJson ? [JSON.stringify(result)] : lines);
