@@ -10,6 +10,7 @@ import { Option } from "commander";
 import { addAttachOptions, attachedBy, type AttachOptions } from "./cli/attach_options.ts";
 import { userCommand } from "./cli/dynamo/user_command.ts";
 import { warnOfIgnoredToken } from "./cli/ignored_token.ts";
+import { kvExample } from "./cli/kv_example.ts";
 import { EXIT_REFUSED, fail, integer, readArguments } from "./cli/options.ts";
 import { launchCluster } from "./cluster/launcher/launcher.ts";
 import { fetchPackages } from "./cluster/launcher/package_cache.ts";
@@ -74,7 +75,8 @@ function startDemo(registry: ClusterRegistry): Registered {
 async function printDemoHelp({ live }: Registered): Promise<void> {
   await live.settled;
   if (live.failure !== null) return log(`The demo cluster did not start.\n${live.failure}`);
-  const [first, second] = live.summary().nodes;
+  const { nodes } = live.summary();
+  const [first, second] = nodes;
   if (live.state !== "running" || first === undefined || second === undefined) return;
   const { curl } = operatingSystem();
   const { secretFile } = live.requireLaunched("name its secret");
@@ -83,7 +85,8 @@ async function printDemoHelp({ live }: Registered): Promise<void> {
       `Cluster ${DEMO.name}: ${DEMO.nodes} nodes, N=${DEMO.n} R=${DEMO.r} W=${DEMO.w}. Try:`,
       `  ${curl} -X PUT --data-binary hello ${first.url}/kv/greeting`,
       `  ${curl} ${second.url}/kv/greeting`,
-      `Its secret, for the nodes' /debug and /membership, is in: ${secretFile}`,
+      ...kvExample(nodes),
+      `Its secret, to list keys and for the nodes' /debug and /membership, is in: ${secretFile}`,
     ].join("\n"),
   );
 }

@@ -37,6 +37,7 @@ import {
 } from "./autoscale_flags.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { warnOfIgnoredToken } from "./ignored_token.ts";
+import { kvExample } from "./kv_example.ts";
 import {
   clusterFlags,
   decimal,
@@ -182,7 +183,9 @@ function describe(cluster: RunningCluster, tookMs: number, unusedId: string): st
     "",
     ...tableLines(cluster.nodes.map(({ id, url, pid }) => ["", id, url, `pid ${pid}`])),
     "",
-    "Store a value on one node, read it on another, and see which nodes keep it:",
+    "In another terminal, set a key and read it:",
+    ...kvExample(cluster.nodes),
+    "With curl, store a value on one node, read it on another, and see which nodes keep it:",
     `  ${curl} -X PUT --data-binary hello ${first?.url}/kv/greeting`,
     `  ${curl} -i ${second?.url}/kv/greeting`,
     `  ${curl} ${third?.url}/ring/greeting`,

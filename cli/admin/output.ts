@@ -1,6 +1,6 @@
 /**
- * The output of `admin`. Keys, warnings and errors come from nodes and their clients, so every line
- * is escaped here: no text can move the cursor, forge a line or reorder what is shown.
+ * The output of `admin` and `kv`. Keys, warnings and errors come from nodes and their clients, so
+ * every line is escaped here: no text can move the cursor, forge a line or reorder what is shown.
  */
 import { tableLines } from "../../lib/text/table.ts";
 import { writeAll } from "../options.ts";

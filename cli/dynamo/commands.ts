@@ -39,6 +39,15 @@ export const COMMANDS = {
       ["Add a node to it", "--id n4 --port 9104 --secret-file secret --join http://127.0.0.1:9101"],
     ],
   },
+  kv: {
+    program: "cli/kv.ts",
+    summary: "Get, put, delete, list and load keys",
+    examples: [
+      ["Set a key", `put cart '["milk"]' --url http://127.0.0.1:9100`],
+      ["With the nodes in DYNAMO_NODES, save its value in a file", "get cart > cart.json"],
+      ["Store each row of a table as user:ID", "load users.csv --key id --prefix user:"],
+    ],
+  },
   admin: {
     program: "cli/admin.ts",
     summary: "Inspect and change a running cluster",

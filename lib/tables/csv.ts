@@ -1,5 +1,5 @@
 /**
- * CSV (RFC 4180), written and read in this one place.
+ * Writes and reads the CSV (RFC 4180) of measurements and reports.
  *
  * People open these files in spreadsheets, and a spreadsheet runs a cell that begins with = + - @, a
  * tab or a carriage return as a formula. Keys and node names come from anybody, so such a cell gets an

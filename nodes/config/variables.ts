@@ -4,6 +4,7 @@
 import { distance } from "fastest-levenshtein";
 import type { Warning } from "../../lib/health/warnings.ts";
 import { type GivenFlags, VARIABLES } from "./given_flags.ts";
+import { NODES_VARIABLE } from "./nodes_variable.ts";
 import { RING_SEED_VARIABLE } from "../system/ring_seed.ts";
 
 export interface VariableReport {
@@ -18,8 +19,8 @@ const CREDENTIALS = new Map([
   ["DYNAMO_KV_TOKEN", "--kv-token-file"],
 ]);
 const KNOWN = [...VARIABLES.keys(), ...CREDENTIALS.keys()];
-/** Variables that this project's tests set. They cause no warning. */
-const TEST_VARIABLES = ["DYNAMO_FREE_PORTS_SHARE", RING_SEED_VARIABLE];
+/** Variables for `dynamo kv` and for this project's tests. They cause no warning. */
+const NOT_FOR_NODES = [NODES_VARIABLE, "DYNAMO_FREE_PORTS_SHARE", RING_SEED_VARIABLE];
 /** Matches a variable meant for a node, even in lower case or after a byte order mark. */
 const PREFIX = /^\W*DYNAMO_/i;
 const TYPOS_MAX = 2;
@@ -30,7 +31,7 @@ export function reportVariables(
 ): VariableReport {
   const names = Object.entries(given.has("--child") ? {} : environment)
     .filter(([name, value]) => PREFIX.test(name) && value.trim() !== "")
-    .filter(([name, value]) => !isServiceLink(name, value) && !TEST_VARIABLES.includes(name))
+    .filter(([name, value]) => !isServiceLink(name, value) && !NOT_FOR_NODES.includes(name))
     .map(([name]) => name).toSorted();
   const isTaken = (name: string) =>
     CREDENTIALS.has(name)

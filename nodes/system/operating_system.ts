@@ -26,6 +26,8 @@ interface OperatingSystem {
   readonly kill: string;
   /** Quotes a word, if necessary, so that it can be typed in the system's shell. */
   shellWord(word: string): string;
+  /** Returns the shell command that sets a variable for the programs that are started later. */
+  exported(name: string, value: string): string;
 }
 
 const LINUX: OperatingSystem = {
@@ -40,6 +42,7 @@ const LINUX: OperatingSystem = {
   curl: "curl",
   kill: "kill -9",
   shellWord: (word) => /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`,
+  exported: (name, value) => `export ${name}=${LINUX.shellWord(value)}`,
 };
 
 /** The capabilities of macOS. They also apply to the BSDs. */
@@ -58,6 +61,8 @@ const WINDOWS: OperatingSystem = {
   kill: "taskkill /F /PID",
   // Both cmd and PowerShell accept double quotes. A comma needs them, or PowerShell makes a list.
   shellWord: (word) => /^[\w+=:./\\-]+$/.test(word) ? word : `"${word.replaceAll('"', '""')}"`,
+  // This is for PowerShell, as no form works in both shells.
+  exported: (name, value) => `$env:${name} = '${value.replaceAll("'", "''")}'`,
 };
 
 let current = Deno.build.os;

@@ -1,0 +1,157 @@
+/**
+ * Reads CSV for `kv load`. Cells are users' data and stay as they are. So this does not use
+ * `lib/tables`, whose readers trim cells and drop rows that look like comments or totals.
+ */
+import papaparse from "papaparse";
+import { ClusterError } from "../../cluster/client/cluster_error.ts";
+import { plural, shorten } from "../../lib/text/format.ts";
+import { suggestion } from "../../lib/text/suggestion.ts";
+import type { Columns, Entry, Row, RowReader } from "./rows.ts";
+
+interface Dialect {
+  readonly delimiter: string;
+  /** The character that ends a row. It is `\n` for CRLF too, so that a file may mix the two. */
+  readonly newline: string;
+}
+
+export interface Header extends Row {
+  readonly dialect: Dialect;
+  /** The names of the columns, without surrounding white space. A name may be empty. */
+  readonly names: readonly string[];
+}
+
+/** Is called with each row that is not empty. `cells` is null if the row's quotes are malformed. */
+type Visit = (row: Row, cells: string[] | null) => void;
+
+interface Parsed {
+  readonly data: string[];
+  readonly errors: readonly unknown[];
+  readonly meta: { readonly cursor: number };
+}
+
+/** The part of Papa Parse used here. Its fast mode would split the whole text at once. */
+const papa: {
+  parse(text: string, options: Dialect & { fastMode: false; step(row: Parsed): void }): void;
+} = papaparse;
+
+const DELIMITERS = [",", ";", "\t", "|"];
+/** How far from the text's start the header is looked for, in characters. */
+const HEAD_LENGTH = 262_144;
+const BYTE_ORDER_MARK = "\ufeff";
+
+/**
+ * Returns the first row that has the column `key`, with any delimiter. If there is none, returns
+ * the widest row, which is the best guess for an error message. Returns null for an empty text.
+ */
+export function findHeader(text: string, key: string): Header | null {
+  const head = text.slice(0, HEAD_LENGTH);
+  const newline = /\r*\n|\r/.exec(head.replace(/"[^"]*"/g, ""))?.[0] === "\r" ? "\r" : "\n";
+  const rows: Header[] = [];
+  for (const delimiter of DELIMITERS) {
+    const dialect = { delimiter, newline };
+    eachRow(head, { line: 1, start: 0, end: head.length }, dialect, (row, cells) => {
+      if (cells !== null) rows.push({ ...row, dialect, names: cells.map((cell) => cell.trim()) });
+    });
+  }
+  rows.sort((a, b) => a.line - b.line);
+  return rows.find(({ names }) => names.includes(key)) ??
+    rows.sort((a, b) => b.names.length - a.names.length)[0] ?? null;
+}
+
+/** Returns the reader of the rows below `header`. Throws if the header does not fit `columns`. */
+export function csvRows(text: string, header: Header, columns: Columns): RowReader {
+  const { dialect, names } = header;
+  const chosen = [columns.key, columns.value ?? columns.key];
+  for (const name of chosen) {
+    if (names.includes(name)) continue;
+    const reason = `it has no column '${name}'. Line ${header.line} has: ` +
+      `${shorten(names.join(", "), 300)}.${suggestion(name, names)}`;
+    throw new ClusterError("refused", reason);
+  }
+  const used = columns.value === undefined ? names.filter((name) => name !== "") : chosen;
+  const repeated = used.find((name) => names.indexOf(name) !== names.lastIndexOf(name));
+  if (repeated !== undefined) {
+    const reason = `its header, line ${header.line}, has two columns '${repeated}': rename one`;
+    throw new ClusterError("refused", reason);
+  }
+  return {
+    scan(visit) {
+      const line = header.line + lineEndsIn(text.slice(header.start, header.end), dialect);
+      const rest = { line, start: header.end, end: text.length };
+      eachRow(text, rest, dialect, (row, cells) => visit(row, entryOf(cells, header, columns)));
+    },
+    entryAt(row) {
+      let entry: Entry | undefined;
+      eachRow(text, row, dialect, (_, cells) => entry = entryOf(cells, header, columns) as Entry);
+      return entry as Entry;
+    },
+  };
+}
+
+function entryOf(cells: string[] | null, header: Header, columns: Columns): Entry | string {
+  if (cells === null) return "a quote is not closed, or text follows a closing quote";
+  const { names } = header;
+  // A delimiter at the end of the header adds no column.
+  const width = names.findLastIndex((name) => name !== "") + 1;
+  const isWider = cells.length > names.length || cells.slice(width).some((cell) => cell !== "");
+  if (isWider || cells.length < width) {
+    return `it has ${
+      plural(cells.length, "cell")
+    }, but the header on line ${header.line} has ${width}`;
+  }
+  if (cells.every((cell, i) => cell.trim() === names[i])) return "it repeats the header";
+  const cellOf = (name: string): string => cells[names.indexOf(name)] as string;
+  const key = cellOf(columns.key);
+  if (columns.value !== undefined) return { key, value: cellOf(columns.value), isJson: false };
+  // The JSON is built as text, because an object would move a column such as `2024` to the front.
+  const fields = cells.flatMap((cell, i) =>
+    names[i] === "" && cell === "" ? [] : `${JSON.stringify(names[i])}:${JSON.stringify(cell)}`
+  );
+  if (fields.filter((field) => field.startsWith('"":')).length > 1) {
+    return `it has several cells whose columns have no name on line ${header.line}`;
+  }
+  return { key, value: `{${fields.join()}}`, isJson: true };
+}
+
+/**
+ * Visits the rows in a part of the text.
+ *
+ * After a malformed quote, the parser takes everything up to the next closing quote as one row,
+ * which may be the rest of the file. Each line of such a row is read again by itself, so that only
+ * the bad lines are lost.
+ */
+function eachRow(text: string, part: Row, dialect: Dialect, visit: Visit): void {
+  const slice = text.slice(part.start, part.end);
+  let { line, start } = part;
+  const step = ({ data: cells, errors, meta }: Parsed): void => {
+    const row = { line, start, end: part.start + meta.cursor };
+    const written = text.slice(start, row.end);
+    line += lineEndsIn(written, dialect);
+    start = row.end;
+    if (errors.length > 0) return eachLine(text, row, dialect, visit);
+    // The parser leaves the CR of a CRLF in a last cell without quotes.
+    const last = cells.at(-1) as string;
+    if (written.replace(/\n$/, "").endsWith(last)) {
+      cells[cells.length - 1] = last.replace(/\r+$/, "");
+    }
+    if (cells.some((cell) => cell.trim() !== "")) visit(row, cells);
+  };
+  // The parser drops one byte order mark at the start, which here would be a part of a cell.
+  const input = slice.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK + slice : slice;
+  papa.parse(input, { ...dialect, fastMode: false, step });
+}
+
+/** Visits each line of a malformed row as a row of its own. */
+function eachLine(text: string, row: Row, dialect: Dialect, visit: Visit): void {
+  for (let { line, start } = row; start < row.end; line++) {
+    const found = text.indexOf(dialect.newline, start);
+    const end = found === -1 ? row.end : found + 1;
+    if (start === row.start) visit({ line, start, end }, null);
+    else eachRow(text, { line, start, end }, dialect, visit);
+    start = end;
+  }
+}
+
+function lineEndsIn(text: string, { newline }: Dialect): number {
+  return text.split(newline).length - 1;
+}
