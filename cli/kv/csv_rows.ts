@@ -129,11 +129,8 @@ function eachRow(text: string, part: Row, dialect: Dialect, visit: Visit): void 
     line += lineEndsIn(written, dialect);
     start = row.end;
     if (errors.length > 0) return eachLine(text, row, dialect, visit);
-    // The parser leaves the CR of a CRLF in a last cell without quotes.
-    const last = cells.at(-1) as string;
-    if (written.replace(/\n$/, "").endsWith(last)) {
-      cells[cells.length - 1] = last.replace(/\r+$/, "");
-    }
+    // The parser leaves the CR of a CRLF in the last cell. Only a CR inside quotes belongs there.
+    if (!/\r"\s*$/.test(written)) cells.push((cells.pop() as string).replace(/\r+$/, ""));
     if (cells.some((cell) => cell.trim() !== "")) visit(row, cells);
   };
   // The parser drops one byte order mark at the start, which here would be a part of a cell.

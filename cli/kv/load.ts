@@ -62,7 +62,7 @@ export async function load(
 function readerOfInput(file: string | undefined, columns: Columns): RowReader {
   const bytes = readInput(file, "table");
   try {
-    return readerOf(textOf(bytes), columns);
+    return readerOf(textOf(bytes), columns, log);
   } catch (error) {
     const reason = asFailure(error).message;
     throw new ClusterError("refused", `cannot load ${nameOfInput(file)}: ${reason}`);
@@ -86,7 +86,7 @@ function textOf(bytes: Uint8Array): string {
 }
 
 /** Tells CSV from JSON lines by what comes first: a header, or a line that opens a JSON object. */
-export function readerOf(text: string, columns: Columns): RowReader {
+export function readerOf(text: string, columns: Columns, note: (text: string) => void): RowReader {
   if (/^\s*(\[\s*\{|\{\s*[\r\n])/.test(text)) {
     const advice = "jq -c '.[]' turns a list into JSON lines, and jq -c . indented objects";
     throw new ClusterError("refused", `its JSON must have one object on each line: ${advice}`);
@@ -98,7 +98,7 @@ export function readerOf(text: string, columns: Columns): RowReader {
   if (header === null) throw new ClusterError("refused", "it has no rows");
   const reader = csvRows(text, header, columns);
   if (text.slice(0, header.start).trim() !== "") {
-    log(`The header is on line ${header.line}. What is above it is left out.`);
+    note(`The header is on line ${header.line}. What is above it is left out.`);
   }
   return reader;
 }

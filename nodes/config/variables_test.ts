@@ -39,6 +39,7 @@ Deno.test("service links, empty variables and those of other programs get no men
   const others = { DYNAMO_PEER: "", DYNAMO_FREE_PORTS_SHARE: "1/2", DYNAMODB_URL: "x" };
   const nothing = { summary: null, warnings: [] };
   deepEqual(reportOf({ ...Object.fromEntries(links), ...others }), nothing);
+  deepEqual(reportOf({ DYNAMO_NODES: "http://a,http://b" }), nothing);
   deepEqual(reportOf({ DYNAMO_PEER: "x", DYNAMO_ID: "n2" }, "--child"), nothing);
 });
 

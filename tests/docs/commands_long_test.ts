@@ -82,7 +82,7 @@ Deno.test("docs: the commands that are not run exist, with their flags", async (
       if (isTask && !(name in tasks)) unknown.push(`${path}: task ${name}`);
       // The tasks that run tests pass their flags on to Deno.
       if (isTask && (!(name in tasks) || flags.length === 0 || name.startsWith("test"))) continue;
-      const hasVerbs = name === "experiment" || name === "admin";
+      const hasVerbs = ["experiment", "admin", "kv"].includes(name);
       const words = hasVerbs && verb !== "" ? [name, verb.trim()] : [name];
       const key = [isTask, ...words].join(" ");
       const help = helps.get(key) ?? await helpOf(words, isTask);
