@@ -20,7 +20,7 @@ export interface Write {
 export type Tally = Record<PutResult["outcome"] | "unsent", number>;
 
 /** Enough writes to fill several batches. More would only wait, and come close to their timeout. */
-const RUNNING_MAX = 128;
+export const RUNNING_MAX = 128;
 const RUNNING_BYTES_MAX = 2 * 1_048_576;
 const BAR_WIDTH = 30;
 const PROGRESS_EVERY_MS = 100;

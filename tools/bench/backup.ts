@@ -13,11 +13,11 @@ import { runtimeFlagsOf } from "../../cli/dynamo/runtime.ts";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import { launchCluster, type RunningCluster } from "../../cluster/launcher/launcher.ts";
 import { formatBytes, formatSeconds } from "../../lib/text/format.ts";
+import { measuredRun } from "./measured_run.ts";
 
 const ADMIN = fileURLToPath(new URL("../../cli/admin.ts", import.meta.url));
 const VALUE = new Uint8Array(100).fill(120).toBase64();
 const KEYS_AT_ONCE = 10_000;
-const POLL_MS = 20;
 
 async function writeKeys(path: string, keys: number): Promise<void> {
   const { cluster, mode, siblingsMax, siblingBytesMax } = clusterConfig({});
@@ -53,23 +53,14 @@ async function cpuMsOf({ nodes }: RunningCluster): Promise<number> {
 async function measure(cluster: RunningCluster, keys: number, ...verb: string[]): Promise<void> {
   const access = ["--url", cluster.node("n1").url, "--secret-file", cluster.secretFile];
   const nodesBeforeMs = await cpuMsOf(cluster);
-  const startedAtMs = performance.now();
-  const child = new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", ...runtimeFlagsOf("admin"), ADMIN, ...verb, ...access, "--json"],
-    stdout: "piped",
-  }).spawn();
-  let peakBytes = 0;
-  let cpuMs = 0;
-  const timer = setInterval(async () => {
-    const usage = await usageOf(child.pid);
-    peakBytes = Math.max(peakBytes, usage?.residentBytes || 0);
-    cpuMs = usage?.cpuMs ?? cpuMs;
-  }, POLL_MS);
-  const { success, stdout } = await child.output();
-  clearInterval(timer);
-  assert.ok(success, `${verb[0]} has failed`);
-  assert.equal(JSON.parse(new TextDecoder().decode(stdout)).keys, keys);
-  const seconds = (performance.now() - startedAtMs) / 1_000;
+  const { stdout, seconds, peakBytes, cpuMs } = await measuredRun([
+    ...runtimeFlagsOf("admin"),
+    ADMIN,
+    ...verb,
+    ...access,
+    "--json",
+  ]);
+  assert.equal(JSON.parse(stdout).keys, keys);
   console.log(
     `${verb[0]} of ${keys} keys: ${formatSeconds(1_000 * seconds)}, ` +
       `${Math.round(keys / seconds)} keys/s, peak ${formatBytes(peakBytes)}; ` +
