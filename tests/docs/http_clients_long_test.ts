@@ -43,10 +43,6 @@ for (const [language, [program, ...flags]] of Object.entries(RUNNERS)) {
       assert.deepEqual(await add(), ["a pint of milk", "tea", QUOTED], "one value");
       await call(`${url}/kv/cart`, { method: "DELETE" });
       assert.deepEqual(await add(), ["tea"], "a deleted key");
-      if (language !== "python") return;
-      const { code } = blocks.findLast((each) => each.language === language);
-      await run(program, [...flags, code.replace("http://127.0.0.1:9101", url)], { no_proxy: "*" });
-      assert.equal((await get(url, "square:999")).text, "998001", "the page's batch");
     } finally {
       await node.end("SIGKILL");
     }

@@ -32,7 +32,8 @@ export const openapi: OperationsOf<typeof handler> = {
     },
   },
   PUT: {
-    summary: "Put a value; it replaces the versions in X-Dynamo-Context",
+    summary:
+      "Put a value; it replaces the versions in X-Dynamo-Context, or with ?replace those it reads",
     request: { ...KEY_REQUEST, body: { content, required: true } },
     responses: {
       ...response(200, "The nodes that committed the value, and the context of the new version"),
