@@ -1,15 +1,8 @@
-import { VALUE_BYTES_MAX } from "./dynamo/types/config.ts";
-
 /**
  * The size limit for each kind of file, in MiB. Reading a file takes several times its size in
  * memory.
  */
-const MIB_MAX = {
-  "table": 128,
-  "JSON file": 128,
-  "file of credentials": 16,
-  "value": VALUE_BYTES_MAX / 2 ** 20,
-};
+const MIB_MAX = { "table": 128, "JSON file": 128, "file of credentials": 16, "value": 1 };
 export type FileKind = keyof typeof MIB_MAX;
 
 /** Throws an error that states the limit if a file of `bytes` is too large for its kind. */

@@ -17,7 +17,7 @@ export interface Write {
 }
 
 /** The number of writes with each outcome. `unsent` counts those left out after Ctrl-C. */
-export type Tally = Record<PutResult["outcome"] | "unsent", number>;
+type Tally = Record<PutResult["outcome"] | "unsent", number>;
 
 /** Enough writes to fill several batches. More would only wait, and come close to their timeout. */
 export const RUNNING_MAX = 128;

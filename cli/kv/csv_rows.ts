@@ -14,7 +14,7 @@ interface Dialect {
   readonly newline: string;
 }
 
-export interface Header extends Row {
+interface Header extends Row {
   readonly dialect: Dialect;
   /** The names of the columns, without surrounding white space. A name may be empty. */
   readonly names: readonly string[];
