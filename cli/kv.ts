@@ -42,9 +42,7 @@ const command = userCommand(
   )
   .option("--ca <file>", CA_HELP)
   .option("--json", "print the result as JSON")
-  .configureHelp({ helpWidth: 100, showGlobalOptions: true }).exitOverride().allowExcessArguments(
-    false,
-  );
+  .configureHelp({ helpWidth: 100, showGlobalOptions: true }).exitOverride();
 
 /** Runs the chosen verb and returns the exit code. It is called after all arguments are parsed. */
 let act = () => Promise.resolve(0);

@@ -120,6 +120,17 @@ Deno.test("?replace: the get and the put share one timeout", async () => {
   assert.ok(timedOut.tookMs < 1_020, `${timedOut.tookMs} ms`);
 });
 
+Deno.test("?replace: a request that arrives after its caller gave up replaces a newer value", async () => {
+  await simulate({ nodes: 3 }, async (cluster) => {
+    cluster.pause("n1", 500);
+    const init = { method: "PUT", body: "late", signal: AbortSignal.timeout(100) };
+    await assert.rejects(fetch("http://n1.invalid/kv/k?replace&r=3", init));
+    assert.equal((await WAYS["?replace"](cluster, "n2", "k", "newer")).outcome, "ok");
+    await cluster.sleep(1_000);
+    assert.deepEqual(await valuesOf(cluster, "k"), ["late"]);
+  });
+});
+
 Deno.test("the client's replace ignores its resolver and contexts, and refuses a given one", async () => {
   const { warnings } = await simulate({}, async (cluster) => {
     const client = cluster.client({ rememberContexts: 9, resolve: () => assert.fail("resolved") });
