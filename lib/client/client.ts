@@ -6,7 +6,7 @@
  */
 import { type AmbientRun, BUILT_IN, routerOf } from "./ambient.ts";
 import { Deadline, TIMING, type Timing } from "./deadline.ts";
-import { type Asked, Dispatcher } from "./dispatcher.ts";
+import { ASK_FIRST, type Asked, Dispatcher } from "./dispatcher.ts";
 import { type ClientHost, realHost } from "./host.ts";
 import { readToken, type Transport, whyHeaderInvalid } from "./http.ts";
 import { type KeyMethod, pathOf } from "./key_path.ts";
@@ -186,7 +186,9 @@ export class DynamoClient<Given extends "resolve" = never> {
       return failure(refusal, tried);
     }
     const read = baseOfChange(await this.read(key, { ...options, resolve: null }, deadline));
-    return read.outcome === "ok" ? await this.putOver(read, key, body, options, deadline) : read;
+    if (read.outcome !== "ok") return read;
+    const atSameNode = { ...options, [ASK_FIRST]: read.node };
+    return await this.putOver(read, key, body, atSameNode, deadline);
   }
 
   /**
@@ -337,7 +339,7 @@ export class DynamoClient<Given extends "resolve" = never> {
   private async ask(
     method: KeyMethod,
     key: string,
-    options: GetOptions & PutOptions,
+    options: GetOptions & PutOptions & { readonly [ASK_FIRST]?: string },
     deadline: Deadline,
     headers: Record<string, string> = {},
     body?: Uint8Array,
@@ -347,7 +349,16 @@ export class DynamoClient<Given extends "resolve" = never> {
     const wrong = whyHeaderInvalid(headers);
     if (wrong !== null) return await neverSent(wrong, deadline);
     const mayRepeat = method === "GET" || options.isIdempotent === true;
-    const request = { method, key, path: path.path, headers, body, secret: this.token, mayRepeat };
+    const request = {
+      method,
+      key,
+      path: path.path,
+      headers,
+      body,
+      secret: this.token,
+      mayRepeat,
+      first: options[ASK_FIRST],
+    };
     return await this.session.dispatcher.ask(request, deadline);
   }
 

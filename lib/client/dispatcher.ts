@@ -33,7 +33,16 @@ interface KeyRequest extends Pick<NodeRequest, "method" | "headers" | "body" | "
   readonly key: string | null;
   readonly path: string;
   readonly mayRepeat: boolean;
+  /** The URL of a node to ask before all others. */
+  readonly first?: string | undefined;
 }
+
+/**
+ * The key under which this package names, in the options of a write, the node that has just
+ * answered a read. A new client knows nothing of the others, and a write to a frozen one would be
+ * indeterminate.
+ */
+export const ASK_FIRST = Symbol("askFirst");
 
 export type Asked =
   & { readonly tried: readonly string[] }
@@ -88,6 +97,8 @@ export class Dispatcher {
     if (!signal?.aborted) await this.prepare(deadline);
     const ring = key === null ? null : this.ring;
     const queue = this.selection.order(key ?? "", ring, coordinator, host.nowMs());
+    const firstAt = queue.indexOf(request.first ?? "");
+    if (firstAt > 0) queue.unshift(...queue.splice(firstAt, 1));
     const tried: string[] = [];
     /** For each node that answered "busy", the time at which it may be asked again. */
     const dueMs = new Map<string, number>();

@@ -144,6 +144,16 @@ Deno.test("the client's replace ignores its resolver and contexts, and refuses a
   assert.deepEqual(warnings, []);
 });
 
+Deno.test("the client's replace writes at the node that has answered its read", async () => {
+  await simulate({ nodes: 5 }, async (cluster) => {
+    cluster.pause("n1");
+    await cluster.sleep(20_000);
+    for (let i = 0; i < 20; i++) {
+      assert.equal((await cluster.client().put("k", `${i}`, { replace: true })).outcome, "ok");
+    }
+  });
+});
+
 Deno.test("a writer that is given replace still keeps concurrent changes", async () => {
   await simulate({}, async (cluster) => {
     const writer = () => new SetWriter(cluster.client(), "set");
