@@ -60,8 +60,12 @@ function verb<Flags>(
   });
 }
 
-/** Refuses an empty prefix, or an unset shell variable would select every key. */
-function notEmpty(text: string): string {
+/**
+ * Parses a prefix or a column. It must not be empty, or an unset shell variable would select every
+ * key.
+ */
+function oneName(text: string, earlier?: string): string {
+  if (earlier !== undefined) throw new InvalidArgumentError("The flag may be given only once.");
   if (text === "") throw new InvalidArgumentError("It must not be empty.");
   return text;
 }
@@ -93,7 +97,7 @@ const deletion: Command = verb<KeysFlags>(
   (connection, flags, key?: string) =>
     key === undefined ? deletePrefix(connection, flags) : deleteKey(connection, key),
 )
-  .option("--prefix <text>", "delete all keys that begin with this text", notEmpty)
+  .option("--prefix <text>", "delete all keys that begin with this text", oneName)
   .option("--yes", "delete them without asking")
   .option("--secret-file <file>", SECRET_HELP)
   .hook("preAction", () => {
@@ -112,8 +116,8 @@ verb<LoadFlags>(
   // The CSV parser is imported on demand, so that the other verbs start sooner.
   async (...args) => await (await import("./kv/load.ts")).load(...args),
 )
-  .requiredOption("--key <column>", "the column or field that has the key", notEmpty)
-  .option("--value <column>", "store only this column or field, not the row as JSON", notEmpty)
+  .requiredOption("--key <column>", "the column or field that has the key", oneName)
+  .option("--value <column>", "store only this column or field, not the row as JSON", oneName)
   .option("--prefix <text>", "put this text in front of each key");
 
 readArguments(command);

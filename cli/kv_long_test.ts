@@ -7,7 +7,7 @@ import { inDirectory, start } from "../nodes/process/node_under_test.ts";
 import { CACHED_ONLY, ownPath } from "../nodes/system/installation.ts";
 import { withCluster } from "../tests/support/live_cluster.ts";
 import { runProgram } from "../tests/support/programs.ts";
-import { get, put } from "../tests/support/rest_calls.ts";
+import { call, get, put } from "../tests/support/rest_calls.ts";
 import { kvExample } from "./kv_example.ts";
 
 const KV = [Deno.execPath(), "run", "-A", ...CACHED_ONLY, ownPath("cli/kv.ts")].map(quoted).join(
@@ -47,6 +47,7 @@ Deno.test("kv: gets, puts, deletes, lists and loads keys", (t) =>
       assert.deepEqual(await stored("k"), ["two", "text/csv"]);
       Deno.writeFileSync(join(cwd, "bytes"), Uint8Array.from({ length: 2 ** 20 }, (_, i) => i));
       await sh(0, "kv put k --file bytes && kv get k | kv put copy && kv get copy | cmp - bytes");
+      await sh(2, "kv put k $'caf\\xe9'", /not UTF-8/);
       await sh(2, "echo >> bytes; kv put k < bytes", /larger than 1 MiB/);
     });
 
@@ -60,19 +61,37 @@ Deno.test("kv: gets, puts, deletes, lists and loads keys", (t) =>
       assert.equal(await stored("kept"), 404);
     });
 
+    await t.step("a delete that arrives late leaves a newer value", async () => {
+      await put(url, "late", "old", { query: "w=3" });
+      const held = [];
+      await using proxy = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (asked) => {
+        const { method, headers } = asked;
+        if (method === "GET") return fetch(`${url}/kv/late`);
+        held.push(headers.get("x-dynamo-context"));
+        return new Response(null, { status: 504 });
+      });
+      await sh(1, `kv delete late --url http://127.0.0.1:${proxy.addr.port}`, /indeterminate/);
+      await sh(0, "kv put late new --w 3");
+      const [context] = held;
+      const headers = context ? { "x-dynamo-context": context } : {};
+      await call(`${url}/kv/late?w=3`, { method: "DELETE", headers });
+      assert.equal((await stored("late"))[0], "new");
+    });
+
     await t.step("siblings are no value, and the command that is shown resolves them", async () => {
-      await put(url, NOISE, NOISE, { query: "w=3" });
-      await sh(0, 'kv put --sibling -- "$NOISE" two', /has 2 siblings/);
+      await put(url, NOISE, NOISE, { query: "w=3", contentType: "text/csv" });
+      await sh(0, 'kv put --sibling --content-type text/csv -- "$NOISE" two', /has 2 siblings/);
       const { out: printed, err } = await sh(1, 'kv get -- "$NOISE"', /^ {2}two$/m);
       assert.deepEqual([printed, /[^\n -~]/.test(err)], ["", false]);
       const { siblings } = JSON.parse((await sh(1, 'kv get --json -- "$NOISE"')).out);
       assert.deepEqual(siblings.map(({ value }) => value).sort(), [NOISE, "two"]);
       await sh(0, /kv put .*/.exec(err)[0].replace(/VALUE$/, '"$NOISE"'));
-      assert.equal((await stored(NOISE))[0], NOISE);
+      assert.deepEqual(await stored(NOISE), [NOISE, "text/csv"]);
     });
 
     await t.step("a terminal gets no control character, and a pipe no false line", async () => {
       const shown = await onTerminal(0, 'kv get -- "$NOISE"; kv keys --prefix=-');
+      assert.ok(!(await onTerminal(3, "kv get none")).includes("\x1b"), "no line is cleared");
       assert.equal(shown.trim(), "-a'\\\\u001b[2J\\u000d\nb\n-a'\\\\u001b[2J\\u000d\\u000ab");
       assert.equal((await sh(0, "kv keys --prefix=-", /with escapes/)).out.split("\n").length, 2);
       assert.deepEqual(JSON.parse(await out("kv keys --prefix=- --json")).keys, [NOISE]);
@@ -110,11 +129,17 @@ Deno.test("kv: gets, puts, deletes, lists and loads keys", (t) =>
       const load = "kv load --key id --value v";
       await sh(0, `printf 'id,v\\ne,\\xe9' | ${load}`, /line 2 is not UTF-8, .* Windows-1252/);
       await sh(2, `printf 'id,v\\ne,\\xc3\\xa4\\nf,\\xe9' | ${load}`, /line 3 is not UTF-8/);
+      await sh(
+        0,
+        `printf 'i\\0d\\0\\n\\0c\\0u' | kv load --key id`,
+        /line 2 has a damaged character/,
+      );
       assert.deepEqual(await stored("e"), ["é", "text/plain; charset=utf-8"]);
     });
 
     await t.step("keys with a prefix are deleted only after a yes", async () => {
       await sh(2, "kv delete --prefix '' --yes", /must not be empty/);
+      await sh(2, "kv delete --prefix a --prefix user: --yes", /only once/);
       await sh(2, "kv delete k --prefix user: --yes", /either a key or --prefix/);
       await sh(2, "echo y | kv delete --prefix user:", /501 keys begin with/, /--yes/);
       assert.match(await onTerminal(1, "kv delete --prefix user:", "n"), /cancelled/);

@@ -1,11 +1,11 @@
 /** Makes many writes, a limited number at a time, with a progress bar. */
-import type { PutResult, RangeLost, RequestError } from "../../lib/client/client.ts";
+import type { RequestError } from "../../lib/client/client.ts";
 import { formatCount, formatSeconds, plural } from "../../lib/text/format.ts";
 import { EXIT_UNWELL } from "../admin/access.ts";
 import { log } from "../admin/output.ts";
 import { EXIT_INTERRUPTED, onInterrupt } from "../interrupts.ts";
 import { showProgress } from "../progress.ts";
-import { failureOf, fateOf, warningOf } from "./outcomes.ts";
+import { failureOf, fateOf, warningOf, type WriteResult } from "./outcomes.ts";
 
 export interface Write {
   readonly key: string;
@@ -13,11 +13,11 @@ export interface Write {
   readonly place: string;
   /** The approximate size of the value. */
   readonly bytes: number;
-  readonly send: () => Promise<PutResult & RangeLost>;
+  readonly send: () => Promise<WriteResult>;
 }
 
 /** The number of writes with each outcome. `unsent` counts those left out after Ctrl-C. */
-type Tally = Record<PutResult["outcome"] | "unsent", number>;
+type Tally = Record<WriteResult["outcome"] | "unsent", number>;
 
 /** Enough writes to fill several batches. More would only wait, and come close to their timeout. */
 export const RUNNING_MAX = 128;
@@ -38,7 +38,7 @@ export async function writeMany(
   done: string,
 ): Promise<Tally> {
   const tally: Tally = { ok: 0, failed: 0, indeterminate: 0, unsent: count };
-  const record = ({ key, place }: Write, result: PutResult & RangeLost): void => {
+  const record = ({ key, place }: Write, result: WriteResult): void => {
     tally[result.outcome]++;
     tally.unsent--;
     if (result.outcome !== "ok") {
@@ -100,6 +100,7 @@ export function summaryOf(tally: Tally, done: string, tookMs: number): string[] 
       ? [`${plural(indeterminate, "write is", "writes are")} indeterminate.`]
       : [],
     ...unsent > 0 ? [`Interrupted: ${plural(unsent, "write was", "writes were")} not sent.`] : [],
+    ...failed + indeterminate + unsent > 0 ? ["You can run the command again."] : [],
   ];
 }
 

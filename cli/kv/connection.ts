@@ -4,9 +4,11 @@ import { ClusterError } from "../../cluster/client/cluster_error.ts";
 import { readCredential } from "../../cluster/client/credentials.ts";
 import { readTrust, trustingFetch } from "../../cluster/client/trust.ts";
 import { type ClientOptions, DynamoClient } from "../../lib/client/client.ts";
+import { ASK_FIRST } from "../../lib/client/dispatcher.ts";
 import { NODES_VARIABLE } from "../../nodes/config/nodes_variable.ts";
 import { urls } from "../admin/access.ts";
 import { given } from "../options.ts";
+import type { WriteResult } from "./outcomes.ts";
 
 export interface ConnectionFlags {
   readonly url?: readonly string[];
@@ -39,6 +41,22 @@ export class Connection {
     this.isJson = json;
     const flags = { "--url": url?.join(), "--kv-token-file": kvTokenFile, "--ca": ca };
     this.flags = Object.entries(given(flags)).flat();
+  }
+
+  /**
+   * Reads a key, and deletes the versions that it has found. A delete without a context is not
+   * used: if it arrived late, it would erase a value that was written after this command had ended.
+   */
+  async delete(key: string): Promise<WriteResult> {
+    const { client, quorums } = this;
+    const read = await client.get(key, quorums);
+    if (read.outcome !== "ok") return read;
+    const { context, node } = read;
+    if (context === null) return { outcome: "ok", found: false };
+    // A key that is deleted already is deleted again, as its tombstone may not have reached W nodes.
+    const options = { ...quorums, context, [ASK_FIRST]: node };
+    const deleted = await client.delete(key, options);
+    return deleted.outcome === "ok" ? { ...deleted, found: read.found !== false } : deleted;
   }
 
   /** Returns a client that sends the cluster's secret in place of the token. It can only list. */

@@ -59,7 +59,12 @@ export function findHeader(text: string, key: string): Header | null {
 }
 
 /** Returns the reader of the rows below `header`. Throws if the header does not fit `columns`. */
-export function csvRows(text: string, header: Header, columns: Columns): RowReader {
+export function csvRows(
+  text: string,
+  header: Header,
+  columns: Columns,
+  note: (text: string) => void,
+): RowReader {
   const { dialect, names } = header;
   const chosen = [columns.key, columns.value ?? columns.key];
   for (const name of chosen) {
@@ -78,7 +83,17 @@ export function csvRows(text: string, header: Header, columns: Columns): RowRead
     scan(visit) {
       const line = header.line + lineEndsIn(text.slice(header.start, header.end), dialect);
       const rest = { line, start: header.end, end: text.length };
-      eachRow(text, rest, dialect, (row, cells) => visit(row, entryOf(cells, header, columns)));
+      eachRow(text, rest, dialect, (row, cells) => {
+        const joined = joinedRowsIn(text.slice(row.start, row.end), header);
+        if (joined > 1) {
+          note(
+            `warning: lines ${row.line} to ${
+              row.line + joined - 1
+            } look like rows, but quotes make them one`,
+          );
+        }
+        visit(row, entryOf(cells, header, columns));
+      });
     },
     entryAt(row) {
       let entry: Entry | undefined;
@@ -111,6 +126,17 @@ function entryOf(cells: string[] | null, header: Header, columns: Columns): Entr
     return `it has several cells whose columns have no name on line ${header.line}`;
   }
   return { key, value: `{${fields.join()}}`, isJson: true };
+}
+
+/**
+ * Returns the number of a row's lines if each would be a whole row by itself, and otherwise 0. Many
+ * programs write tabs without quoting, and then two stray quotes join all rows between them. Commas
+ * prove nothing, because the lines of a quoted text often have one each.
+ */
+function joinedRowsIn(written: string, { dialect: { delimiter, newline }, names }: Header): number {
+  if (delimiter === ",") return 0;
+  const lines = written.split(newline).filter((line) => line !== "");
+  return lines.every((line) => line.split(delimiter).length === names.length) ? lines.length : 0;
 }
 
 /**

@@ -75,6 +75,9 @@ function readerOfInput(file: string | undefined, columns: Columns): RowReader {
  */
 function textOf(bytes: Uint8Array): string {
   const { text, encoding } = decodedFile(bytes);
+  if (encoding.startsWith("utf-16") && text.includes("\ufffd")) {
+    log(`warning: line ${lineAt(text, text.indexOf("\ufffd"))} has a damaged character`);
+  }
   if (encoding !== "windows-1252") return text;
   const asUtf8 = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
   const reason = `line ${lineAt(asUtf8, asUtf8.indexOf("\ufffd"))} is not UTF-8`;
@@ -96,7 +99,7 @@ export function readerOf(text: string, columns: Columns, note: (text: string) =>
   const jsonStart = text.slice(0, hasKey ? header?.end : text.length).search(/^[ \t]*\{[ \t]*"/m);
   if (jsonStart !== -1) return jsonRows(text, columns);
   if (header === null) throw new ClusterError("refused", "it has no rows");
-  const reader = csvRows(text, header, columns);
+  const reader = csvRows(text, header, columns, note);
   if (text.slice(0, header.start).trim() !== "") {
     note(`The header is on line ${header.line}. What is above it is left out.`);
   }

@@ -1,6 +1,6 @@
 /** The verbs of `kv` for one key: `get`, `put` and `delete`. */
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
-import type { DeleteResult, RangeLost, Sibling } from "../../lib/client/client.ts";
+import type { Sibling } from "../../lib/client/client.ts";
 import { charactersOf, textIn } from "../../lib/text/bytes.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import { formatBytes, shorten } from "../../lib/text/format.ts";
@@ -10,7 +10,7 @@ import { log, printable, report } from "../admin/output.ts";
 import { given, writeAll } from "../options.ts";
 import type { Connection } from "./connection.ts";
 import { readInput } from "./input.ts";
-import { failureOf, fateOf, warningOf } from "./outcomes.ts";
+import { failureOf, fateOf, warningOf, type WriteResult } from "./outcomes.ts";
 
 const EXIT_ABSENT = 3;
 const SIBLING_CHARACTERS_MAX = 500;
@@ -43,7 +43,7 @@ export async function get(connection: Connection, key: string): Promise<number> 
       `error: '${key}' has ${read.siblings.length} siblings, which were written concurrently:`,
       ...read.siblings.map((each) => `  ${summaryOf(each)}`),
       "Choose or merge them, and store the result in place of VALUE:",
-      `  ${resolvingCommand(connection, key, read.context)}`,
+      `  ${resolvingCommand(connection, key, read)}`,
     );
     return EXIT_UNWELL;
   }
@@ -61,6 +61,11 @@ export async function put(
   if (argument !== undefined && file !== undefined) {
     throw new ClusterError("refused", "put takes either a value or --file");
   }
+  // The runtime has replaced an argument's bytes that are not UTF-8 with this character.
+  if (`${key}${argument}`.includes("\ufffd")) {
+    const advice = "Give such a value with --file or on standard input";
+    throw new ClusterError("refused", `the key or value is not UTF-8, or has U+FFFD. ${advice}`);
+  }
   const value = argument ?? readInput(file, "value");
   // A pipe from a command that has failed is empty, and must not erase the key's value.
   if (value.length === 0 && (argument ?? file) === undefined) {
@@ -73,8 +78,8 @@ export async function put(
 }
 
 export async function deleteKey(connection: Connection, key: string): Promise<number> {
-  const deleted = await connection.client.delete(key, connection.quorums);
-  if (deleted.found === false) log(`'${key}' had no value`);
+  const deleted = await connection.delete(key);
+  if (deleted.outcome === "ok" && deleted.found === false) log(`'${key}' had no value`);
   return conclude(connection, key, "deleted", deleted);
 }
 
@@ -83,7 +88,7 @@ function conclude(
   { isJson }: Connection,
   key: string,
   done: string,
-  written: DeleteResult & RangeLost,
+  written: WriteResult,
 ): number {
   report(isJson, { key, ...written }, []);
   if (written.outcome !== "ok") throw failureOf(fateOf(key, done, written.outcome), written.error);
@@ -125,11 +130,23 @@ function summaryOf({ value }: Sibling): string {
 }
 
 /** Returns the command that replaces the siblings of `context`, and no value written since. */
-function resolvingCommand({ flags }: Connection, key: string, context: string): string {
+function resolvingCommand(
+  { flags }: Connection,
+  key: string,
+  { context, siblings }: { readonly context: string; readonly siblings: readonly Sibling[] },
+): string {
   const { shellWord } = operatingSystem();
   // The message escapes control characters, and only a word in $'…' turns them back.
   const word = (text: string): string =>
     printable(text) === text ? shellWord(text) : `$'${text.replace(/['\\]/g, "\\$&")}'`;
-  const words = [...flags, "--context", context, ...key.startsWith("-") ? ["--"] : [], key];
+  const types = [...new Set(siblings.map(({ contentType }) => contentType))];
+  const words = [
+    ...flags,
+    "--context",
+    context,
+    ...types.length === 1 ? ["--content-type", ...types] : [],
+    ...key.startsWith("-") ? ["--"] : [],
+    key,
+  ];
   return `${commandLine("kv put")} ${words.map(word).join(" ")} VALUE`;
 }

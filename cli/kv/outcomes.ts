@@ -1,8 +1,18 @@
 /** Puts the client's results into words for the user of `kv`. */
 import { ClusterError, explain } from "../../cluster/client/cluster_error.ts";
-import type { PutResult, RangeLost, RequestError } from "../../lib/client/client.ts";
+import type { RequestError } from "../../lib/client/client.ts";
 import { NodeError } from "../../lib/client/node_requests.ts";
 import { listed } from "../../lib/text/format.ts";
+
+/** The parts of the result of a put or a delete that `kv` looks at. */
+export type WriteResult =
+  | {
+    readonly outcome: "ok";
+    readonly found?: boolean;
+    readonly siblings?: number;
+    readonly rangeLost?: true;
+  }
+  | { readonly outcome: "failed" | "indeterminate"; readonly error: RequestError };
 
 /** The codes of errors that the user's key, value or flags have caused. */
 const BAD_INPUT = ["invalid", "too-large"];
@@ -36,10 +46,10 @@ export function fateOf(key: string, done: string, outcome: "failed" | "indetermi
 }
 
 /** Returns what the user should know about a write that has succeeded; null if it is nothing. */
-export function warningOf(key: string, written: PutResult & RangeLost): string | null {
+export function warningOf(key: string, written: WriteResult): string | null {
+  if (written.outcome !== "ok") return null;
   if (written.rangeLost) {
     return `the range of '${key}' is lost, so an old value may come back as a sibling`;
   }
-  if (written.outcome !== "ok" || written.siblings === undefined) return null;
-  return `'${key}' has ${written.siblings} siblings`;
+  return written.siblings === undefined ? null : `'${key}' has ${written.siblings} siblings`;
 }

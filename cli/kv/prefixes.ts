@@ -43,7 +43,7 @@ export async function keys(connection: Connection, flags: KeysFlags): Promise<nu
 }
 
 export async function deletePrefix(connection: Connection, flags: KeysFlags): Promise<number> {
-  const { client, quorums, isJson } = connection;
+  const { isJson } = connection;
   const found = await Array.fromAsync(listing(connection, flags));
   log(`${plural(found.length, "key begins", "keys begin")} with '${flags.prefix}'.`);
   if (found.length > 0 && !flags.yes) {
@@ -57,7 +57,7 @@ export async function deletePrefix(connection: Connection, flags: KeysFlags): Pr
   }
   const startedAtMs = performance.now();
   const deletes = found.values().map((key): Write => (
-    { key, place: "", bytes: 0, send: () => client.delete(key, quorums) }
+    { key, place: "", bytes: 0, send: () => connection.delete(key) }
   ));
   const tally = await writeMany(deletes, found.length, "deleted");
   report(isJson, tally, [summaryOf(tally, "Deleted", performance.now() - startedAtMs).join(" ")]);

@@ -1,5 +1,5 @@
 /** Tests how `kv load` reads CSV and JSON lines. */
-import { deepEqual, equal, throws } from "node:assert/strict";
+import { deepEqual, equal, match, throws } from "node:assert/strict";
 import fc from "fast-check";
 import { readerOf } from "./load.ts";
 
@@ -77,6 +77,16 @@ Deno.test("kv load: a bad row of CSV is named, and takes no other row with it", 
     [10, quote],
     [11, "8", "c"],
   ]);
+});
+
+Deno.test("kv load: quotes that join rows of a file with tabs get a warning", () => {
+  const notesOf = (text) => {
+    const notes = [];
+    readerOf(text, { key: "id" }, (note) => notes.push(note)).scan(() => {});
+    return notes.join();
+  };
+  match(notesOf('id\tv\n1\t"a\n2\tb\n3\t12"\n'), /^warning: lines 2 to 4 /);
+  equal(notesOf('id\tv\n1\t"a\nb"\n2\t"c\td"'), "");
 });
 
 Deno.test("kv load: columns without a name, and mixed line ends", () => {
