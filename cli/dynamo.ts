@@ -48,10 +48,12 @@ async function run(word: string, args: readonly string[]): Promise<number> {
   if (name === undefined) return refuse(word);
   const flags = runtimeFlagsOf(name);
   const program = programPath(COMMANDS[name].program);
+  // Deno drops a carriage return at the end of each argument, which would change a key or a value.
+  const passed = name === "kv" ? args.map((arg) => arg.replace(/\r$/, "\r\r")) : args;
   try {
     return await runInForeground(
       IS_PACKAGE ? denoBinary() : process.execPath,
-      ["run", "-A", ...CACHED_ONLY, ...flags, program, ...args],
+      ["run", "-A", ...CACHED_ONLY, ...flags, program, ...passed],
       // The package pins its Deno, so Deno need not look for a newer one.
       { ...process.env, DENO_NO_UPDATE_CHECK: "1" },
       { reloadsOnHangup: name === "node" },

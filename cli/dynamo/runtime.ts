@@ -24,6 +24,8 @@ const FLAGS: Partial<Record<CommandName, readonly string[]>> = {
   node: [NODE_V8_FLAGS],
   // Without these flags, uncollected garbage makes the memory of a long export or import grow.
   admin: [NODE_V8_FLAGS],
+  // Without this flag, Deno erases the terminal's line as it starts, and with it a script's text.
+  kv: ["--quiet"],
   simulate: ONE_RUN,
   experiment: WORKERS,
   fuzz: SIMULATOR,
