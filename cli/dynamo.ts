@@ -46,14 +46,18 @@ function refuse(word: string): number {
 async function run(word: string, args: readonly string[]): Promise<number> {
   const name = NAMES.find((each) => each === word);
   if (name === undefined) return refuse(word);
+  // Deno drops a carriage return at the end of an argument, which would change a key or a value.
+  if (name === "kv" && args.some((arg) => arg.endsWith("\r"))) {
+    const advice = "Remove it, give the value as a file, or use curl for such a key";
+    console.error(`error: an argument ends with a carriage return, which would be lost. ${advice}`);
+    return EXIT_REFUSED;
+  }
   const flags = runtimeFlagsOf(name);
   const program = programPath(COMMANDS[name].program);
-  // Deno drops a carriage return at the end of each argument, which would change a key or a value.
-  const passed = name === "kv" ? args.map((arg) => arg.replace(/\r$/, "\r\r")) : args;
   try {
     return await runInForeground(
       IS_PACKAGE ? denoBinary() : process.execPath,
-      ["run", "-A", ...CACHED_ONLY, ...flags, program, ...passed],
+      ["run", "-A", ...CACHED_ONLY, ...flags, program, ...args],
       // The package pins its Deno, so Deno need not look for a newer one.
       { ...process.env, DENO_NO_UPDATE_CHECK: "1" },
       { reloadsOnHangup: name === "node" },

@@ -52,3 +52,10 @@ Deno.test("dynamo: a command gets its arguments, and its exit code comes back", 
   assert.equal(refused.code, 2);
   assert.match(refused.err, /'a b' is invalid/);
 });
+
+Deno.test("dynamo: kv refuses an argument whose carriage return Deno would drop", async () => {
+  // The Deno that runs `dynamo` from its source drops some of them too.
+  const { code, err } = await dynamo("kv", "get", `k${"\r".repeat(5)}`);
+  assert.equal(code, 2);
+  assert.match(err, /ends with a carriage return/);
+});

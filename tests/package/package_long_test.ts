@@ -49,6 +49,8 @@ async function runsOtherCommands({ cwd, dynamo, start }: Installed): Promise<voi
   const run = (line: string) => dynamo(...line.split(" "));
   assert.match(await run("pbs --profile YMMR --trials 1000000 --workers 2"), /YMMR/);
   assert.match(await run("simulate --ops 100"), /trace hash/);
+  await Deno.writeTextFile(join(cwd, "empty.csv"), "id,name\n");
+  assert.match(await run("kv load empty.csv --key id --url http://127.0.0.1:1"), /^Stored 0 keys/);
   assert.match(await run("fuzz --seeds 2"), /failing seeds: none/);
   assert.match(await run("explore wiped-disk --deviations 0"), /wiped-disk/);
   assert.match(await run("site --reports report"), /1 reports are in/);
