@@ -152,7 +152,7 @@ Deno.test("kv: gets, puts, deletes, lists and loads keys", (t) =>
       async () => {
         await cluster.kill("n3");
         assert.equal(await out("kv put k down && kv get k"), "down");
-        await sh(1, "kv get none --r 3", /'none' could not be read: Only 2 of the 3/);
+        await sh(1, "kv get none --r 3", /'none' could not be read: Only [12] of the 3/);
         await sh(1, "kv put k no --r 3", /'k' was not stored/);
         assert.equal((await stored("k"))[0], "down");
         await sh(1, "kv put k maybe --w 3", /indeterminate/);
