@@ -22,7 +22,10 @@ interface Reading {
   readonly file: string;
   /** The line that read the clock, then the line of its caller if that is in the same file. */
   readonly lines: readonly number[];
-  readonly isInConstructor: boolean;
+  /** The nearest functions on the stack, each as its name and file. */
+  readonly callers: readonly string[];
+  /** The one of `callers` that is running as a constructor, if there is one. */
+  readonly inConstructor: string | undefined;
   readonly isLoading: boolean;
 }
 
@@ -42,13 +45,15 @@ const inspections = { outside: 0, inside: 0 };
 
 function readingOf(frames: readonly NodeJS.CallSite[]): Reading {
   const file = frames[0]?.getFileName() ?? "";
+  const nearest = frames.slice(0, CONSTRUCTOR_FRAMES);
+  const callers = nearest.map((frame) => `${frame.getFunctionName()} ${frame.getFileName()}`);
   return {
     file,
     lines: frames.slice(0, 2).filter((frame) => frame.getFileName() === file)
       .map((frame) => frame.getLineNumber() ?? 0),
-    isInConstructor: frames.slice(0, CONSTRUCTOR_FRAMES).some((frame) =>
-      frame.isConstructor() && frame.getFileName()
-    ),
+    callers,
+    inConstructor:
+      callers[nearest.findIndex((frame) => frame.isConstructor() && frame.getFileName())],
     isLoading: frames.some((frame) => isOfModule(frame, frame === frames.at(-1))),
   };
 }
@@ -94,9 +99,10 @@ export function noteReading(
   const key = `${clock} ${reading.file}`;
   const first = early.get(key);
   if (first === undefined || ms >= first.ms) return;
-  const isSamePlace = first.isInConstructor
-    ? reading.isInConstructor
-    : `${reading.lines}` === `${first.lines}`;
+  // V8 does not always mark the frame of an optimised constructor as one, so its name counts too.
+  const isSamePlace = first.inConstructor === undefined
+    ? `${reading.lines}` === `${first.lines}`
+    : reading.inConstructor !== undefined || reading.callers.includes(first.inConstructor);
   if (isSamePlace) recreated.add(key);
   if (recreated.has(key) || isStopwatch(first, reading)) return;
   sandbox.live.warnings.add(
@@ -107,9 +113,9 @@ export function noteReading(
 }
 
 function remember(clock: Clock, ms: number, reading: Reading): void {
-  const { file, isInConstructor, isLoading } = reading;
+  const { file, inConstructor, isLoading } = reading;
   const key = `${clock} ${file}`;
-  const isKept = isInConstructor ||
+  const isKept = inConstructor !== undefined ||
     (isLoading && !file.includes("node_modules") && !early.has(key));
   if (isKept && !/^(node:|ext:|$)/.test(file)) early.set(key, { ...reading, ms });
 }
@@ -121,7 +127,7 @@ function remember(clock: Clock, ms: number, reading: Reading): void {
  */
 function isStopwatch(outside: Reading, inRun: Reading): boolean {
   const runLine = testLines.get(outside.file);
-  if (runLine === undefined || outside.isInConstructor) return false;
+  if (runLine === undefined || outside.inConstructor !== undefined) return false;
   const [outsideLine = 0] = outside.lines;
   const [readLine = 0, callerLine] = inRun.lines;
   const isReadByHelper = outsideLine < readLine && readLine < runLine && callerLine !== undefined;

@@ -1,0 +1,22 @@
+import "./mod.ts";
+import { deepEqual, match } from "node:assert/strict";
+import { simulate } from "../client/simulation.ts";
+
+function Limiter() {
+  this.startedMs = Date.now();
+}
+
+const ageOf = ({ startedMs }) => Date.now() - startedMs;
+
+Deno.test("a constructor that runs again is known, even if its frame is not marked as one", async () => {
+  // A run renews the number of readings that are inspected outside of runs.
+  await simulate({}, () => {});
+  const old = new Limiter();
+  const again = await simulate({}, () => {
+    const fresh = {};
+    Limiter.call(fresh);
+    ageOf(fresh);
+  });
+  deepEqual(again.warnings, []);
+  match((await simulate({}, () => ageOf(old))).warnings.join(), /Time has run backwards/);
+});
