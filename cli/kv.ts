@@ -10,7 +10,7 @@ import { Connection, type ConnectionFlags } from "./kv/connection.ts";
 import type { LoadFlags } from "./kv/load.ts";
 import { deleteKey, get, put, type PutFlags } from "./kv/one_key.ts";
 import { deletePrefix, keys, type KeysFlags } from "./kv/prefixes.ts";
-import { integer, readArguments } from "./options.ts";
+import { EXIT_REFUSED, fail, integer, readArguments } from "./options.ts";
 
 const QUORUM_MAX = 64;
 const SECRET_HELP = "the cluster's secret, for nodes without --list-keys " +
@@ -121,6 +121,11 @@ verb<LoadFlags>(
   .option("--prefix <text>", "put this text in front of each key");
 
 readArguments(command);
+// The runtime has replaced an argument's bytes that are not UTF-8 with this character.
+if (Deno.args.some((arg) => arg.includes("\ufffd"))) {
+  const advice = "Give such a value as a file, or use curl for such a key";
+  fail(`an argument is not UTF-8, or has U+FFFD. ${advice}`, EXIT_REFUSED);
+}
 try {
   Deno.exit(await act());
 } catch (error) {

@@ -47,16 +47,21 @@ Deno.test("kv: gets, puts, deletes, lists and loads keys", (t) =>
       assert.deepEqual(await stored("k"), ["two", "text/csv"]);
       Deno.writeFileSync(join(cwd, "bytes"), Uint8Array.from({ length: 2 ** 20 }, (_, i) => i));
       await sh(0, "kv put k --file bytes && kv get k | kv put copy && kv get copy | cmp - bytes");
-      await sh(2, "kv put k $'caf\\xe9'", /not UTF-8/);
+      for (const verb of ["put k", "get", "delete", "load --key id --prefix"]) {
+        await sh(2, `echo id | kv ${verb} $'caf\\xe9'`, /not UTF-8/);
+      }
       await sh(2, "echo >> bytes; kv put k < bytes", /larger than 1 MiB/);
     });
 
     await t.step("an absent key exits with 3, and its empty pipe erases nothing", async () => {
       await put(url, "kept", "v");
       assert.equal((await sh(3, "kv get none")).out, "");
-      await sh(2, "kv get none | kv put kept", /standard input is empty/);
+      for (const input of ["", "--file -", "--file <(false)"]) {
+        await sh(2, `false | kv put kept ${input}`, /is empty, so nothing was stored/);
+      }
       assert.equal((await stored("kept"))[0], "v");
       assert.equal(await out("kv put kept '' && kv get kept"), "");
+      assert.equal(await out("touch empty; kv put empty --file empty && kv get empty"), "");
       assert.equal(JSON.parse(await out("kv delete kept --json")).found, true);
       assert.equal(await stored("kept"), 404);
     });

@@ -9,7 +9,7 @@ import { EXIT_UNWELL } from "../admin/access.ts";
 import { log, printable, report } from "../admin/output.ts";
 import { given, writeAll } from "../options.ts";
 import type { Connection } from "./connection.ts";
-import { readInput } from "./input.ts";
+import { readValue } from "./input.ts";
 import { failureOf, fateOf, warningOf, type WriteResult } from "./outcomes.ts";
 
 const EXIT_ABSENT = 3;
@@ -61,17 +61,7 @@ export async function put(
   if (argument !== undefined && file !== undefined) {
     throw new ClusterError("refused", "put takes either a value or --file");
   }
-  // The runtime has replaced an argument's bytes that are not UTF-8 with this character.
-  if (`${key}${argument}`.includes("\ufffd")) {
-    const advice = "Give such a value with --file or on standard input";
-    throw new ClusterError("refused", `the key or value is not UTF-8, or has U+FFFD. ${advice}`);
-  }
-  const value = argument ?? readInput(file, "value");
-  // A pipe from a command that has failed is empty, and must not erase the key's value.
-  if (value.length === 0 && (argument ?? file) === undefined) {
-    const advice = "To store an empty value, give '' as the value";
-    throw new ClusterError("refused", `standard input is empty, so nothing was stored. ${advice}`);
-  }
+  const value = argument ?? readValue(file);
   const replace = !sibling && context === undefined;
   const options = { ...connection.quorums, ...given({ contentType, context }), replace };
   return conclude(connection, key, "stored", await connection.client.put(key, value, options));
