@@ -22,9 +22,9 @@ interface Reading {
   readonly file: string;
   /** The line that read the clock, then the line of its caller if that is in the same file. */
   readonly lines: readonly number[];
-  /** The nearest functions on the stack, each as its name and file. */
+  /** The nearest calls on the stack, each as its file, line and column. */
   readonly callers: readonly string[];
-  /** The one of `callers` that is running as a constructor, if there is one. */
+  /** The one of `callers` that is made by a constructor, if there is one. */
   readonly inConstructor: string | undefined;
   readonly isLoading: boolean;
 }
@@ -46,7 +46,9 @@ const inspections = { outside: 0, inside: 0 };
 function readingOf(frames: readonly NodeJS.CallSite[]): Reading {
   const file = frames[0]?.getFileName() ?? "";
   const nearest = frames.slice(0, CONSTRUCTOR_FRAMES);
-  const callers = nearest.map((frame) => `${frame.getFunctionName()} ${frame.getFileName()}`);
+  const callers = nearest.map((frame) =>
+    `${frame.getFileName()}:${frame.getLineNumber()}:${frame.getColumnNumber()}`
+  );
   return {
     file,
     lines: frames.slice(0, 2).filter((frame) => frame.getFileName() === file)
@@ -99,7 +101,7 @@ export function noteReading(
   const key = `${clock} ${reading.file}`;
   const first = early.get(key);
   if (first === undefined || ms >= first.ms) return;
-  // V8 does not always mark the frame of an optimised constructor as one, so its name counts too.
+  // V8 does not always mark the frame of an optimised constructor as one, so its place counts too.
   const isSamePlace = first.inConstructor === undefined
     ? `${reading.lines}` === `${first.lines}`
     : reading.inConstructor !== undefined || reading.callers.includes(first.inConstructor);

@@ -20,3 +20,17 @@ Deno.test("a constructor that runs again is known, even if its frame is not mark
   deepEqual(again.warnings, []);
   match((await simulate({}, () => ageOf(old))).warnings.join(), /Time has run backwards/);
 });
+
+Deno.test("a function is not taken for the constructor because both have no name", async () => {
+  await simulate({}, () => {});
+  const age = new (class {
+    startedMs = 0;
+    constructor() {
+      this.startedMs = Date.now();
+    }
+    ager() {
+      return () => Date.now() - this.startedMs;
+    }
+  })().ager();
+  match((await simulate({}, () => age())).warnings.join(), /Time has run backwards/);
+});
