@@ -17,23 +17,31 @@ const REASON_MAX = 300;
  * because any replica that was sent the write may have stored it.
  */
 export function writeFailure(put: PutCoordinator): DynamoError {
-  const { answered, answeredPrimaries } = put.responses;
-  const { w, pw } = put.options;
-  if (put.ownError !== null && answered === 0) return put.ownError;
-  // A write can fail because PW is out of reach while W is not. The error then names PW.
-  const lacksW = answered < w && !put.lacksPrimaries;
-  const [needed, got] = lacksW ? [w, answered] : [pw, answeredPrimaries];
-  const arrived = lacksW
-    ? tooFew(got, needed, "acknowledgement", `W=${w}`)
-    : tooFew(got, needed, "acknowledgement", `PW=${pw}`, "from primaries");
+  if (put.ownError !== null && put.responses.answered === 0) return put.ownError;
+  const { needed, got, reason } = shortfallOf(put);
   return {
     code: "quorum-not-met",
-    message: `${arrived}: '${put.key}' may have been written on some replicas`,
+    message: `${reason}: '${put.key}' may have been written on some replicas`,
     definite: false,
     needed,
     got,
     unreachable: put.responses.missing(),
   };
+}
+
+function shortfallOf(put: PutCoordinator): { needed: number; got: number; reason: string } {
+  const { answered, answeredPrimaries } = put.responses;
+  const { w, pw } = put.options;
+  // A write can fail because PW is out of reach while W is not. The error then names PW.
+  if (answered < w && !put.lacksPrimaries) {
+    return { needed: w, got: answered, reason: tooFew(answered, w, "acknowledgement", `W=${w}`) };
+  }
+  if (answeredPrimaries < pw) {
+    const reason = tooFew(answeredPrimaries, pw, "acknowledgement", `PW=${pw}`, "from primaries");
+    return { needed: pw, got: answeredPrimaries, reason };
+  }
+  const reason = "The coordinator's own commit did not end in time";
+  return { needed: answered + 1, got: answered, reason };
 }
 
 export function readFailure(get: GetCoordinator): DynamoError {

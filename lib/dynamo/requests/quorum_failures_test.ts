@@ -167,6 +167,17 @@ Deno.test("at the timeout, the error names what was still missing", () => {
   }
 });
 
+Deno.test("a write that lacks only its coordinator's own commit says so", () => {
+  const write = put(0, false);
+  for (const [slot, node] of ["a", "b"].entries()) {
+    write.responses.add({ node, primary: true, slot }, 0);
+    write.addAck(node, 1);
+  }
+  const { message, needed, got, definite } = writeFailure(write);
+  assert.match(message, /^The coordinator's own commit did not end in time/);
+  assert.deepEqual([needed, got, definite], [3, 2, false]);
+});
+
 Deno.test("stand-ins that have the record answer a read without any primary", () => {
   const read = get(0);
   for (const [i, node] of ["a", "d", "e"].entries()) {
