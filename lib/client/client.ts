@@ -180,7 +180,7 @@ export class DynamoClient<Given extends "resolve" = never> {
     const deadline = this.begin(options);
     const given = await encoded(value, "a value");
     const body = { value: given.value, contentType: options.contentType ?? given.contentType };
-    if (!options.replace) return await this.write("PUT", key, body, options, deadline);
+    if (options.replace !== true) return await this.write("PUT", key, body, options, deadline);
     if ((options.context ?? null) !== null) {
       const { refusal, tried } = await neverSent(REPLACE_WITH_CONTEXT, deadline);
       return failure(refusal, tried);

@@ -74,6 +74,9 @@ const RESULT_FIELDS: readonly string[] = [
   "tried",
 ];
 
+/** The options that only `true` turns on, so that a text such as "false" cannot. */
+const SWITCHES: readonly string[] = ["replace", "isIdempotent"] satisfies (keyof PutOptions)[];
+
 /** The warnings already printed outside simulated runs, so that each is printed only once. */
 const printed = new Set<string>();
 const hostsOfRuns = new WeakMap<AmbientRun, ClientHost>();
@@ -85,7 +88,11 @@ export function warnOfUnknown(host: ClientHost, options: object, known: KnownOpt
     return warn(host, `${subject} ignores a string as options. For a context, write { context }`);
   }
   for (const name of Object.keys(options)) {
-    if (names.includes(name) || Reflect.get(options, name) === undefined) continue;
+    const value: unknown = Reflect.get(options, name);
+    if (SWITCHES.includes(name) && typeof (value ?? false) !== "boolean") {
+      warn(host, `${subject} ignores the option '${name}' unless it is true or false`);
+    }
+    if (names.includes(name) || value === undefined) continue;
     if (("outcome" in options || "tried" in options) && RESULT_FIELDS.includes(name)) continue;
     warn(host, `${subject} has no option '${name}', and ignores it. It has ${names.join(", ")}`);
   }

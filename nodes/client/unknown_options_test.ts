@@ -47,3 +47,12 @@ Deno.test("shared options, results as options and the library's own calls give n
   });
   deepEqual(warnings, []);
 });
+
+Deno.test("a switch that is not a boolean is off, with a warning", async () => {
+  const { value, warnings } = await simulate({ seed: 1 }, async (cluster) => {
+    const client = cluster.client();
+    await client.put("k", "a", { w: 3, replace: null, isIdempotent: false });
+    return await client.put("k", "b", { replace: "false", isIdempotent: 1 });
+  });
+  deepEqual([value.siblings, namesIn(warnings)], [2, ["replace", "isIdempotent"]]);
+});
