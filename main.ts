@@ -86,7 +86,7 @@ async function printDemoHelp({ live }: Registered): Promise<void> {
       `  ${curl} -X PUT --data-binary hello ${first.url}/kv/greeting`,
       `  ${curl} ${second.url}/kv/greeting`,
       ...kvExample(nodes),
-      `Its secret, to list keys and for the nodes' /debug and /membership, is in: ${secretFile}`,
+      `Its secret, for the nodes' /debug and /membership, is in: ${secretFile}`,
     ].join("\n"),
   );
 }

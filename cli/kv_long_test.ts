@@ -130,15 +130,13 @@ Deno.test("kv: gets, puts, deletes, lists and loads keys", (t) =>
       assert.deepEqual(reads.filter(({ status }) => status !== 200), []);
     });
 
-    await t.step("a load says if it guesses the encoding, and refuses a mix", async () => {
+    await t.step("a load says if it guesses the encoding, and refuses damage", async () => {
       const load = "kv load --key id --value v";
       await sh(0, `printf 'id,v\\ne,\\xe9' | ${load}`, /line 2 is not UTF-8, .* Windows-1252/);
       await sh(2, `printf 'id,v\\ne,\\xc3\\xa4\\nf,\\xe9' | ${load}`, /line 3 is not UTF-8/);
-      await sh(
-        0,
-        `printf 'i\\0d\\0\\n\\0c\\0u' | kv load --key id`,
-        /line 2 has a damaged character/,
-      );
+      const utf16 = "printf 'i\\0d\\0\\n\\0\\xfd\\xff";
+      await sh(0, `${utf16}' | kv load --key id`);
+      await sh(2, `${utf16}\\n\\0c\\0u' | kv load --key id`, /damaged UTF-16/);
       assert.deepEqual(await stored("e"), ["é", "text/plain; charset=utf-8"]);
     });
 

@@ -66,6 +66,7 @@ export function csvRows(
   note: (text: string) => void,
 ): RowReader {
   const { dialect, names } = header;
+  if (names.includes(columns.key)) refuseTableAbove(text, header, columns.key);
   const chosen = [columns.key, columns.value ?? columns.key];
   for (const name of chosen) {
     if (names.includes(name)) continue;
@@ -84,15 +85,13 @@ export function csvRows(
       const line = header.line + lineEndsIn(text.slice(header.start, header.end), dialect);
       const rest = { line, start: header.end, end: text.length };
       eachRow(text, rest, dialect, (row, cells) => {
-        const joined = joinedRowsIn(text.slice(row.start, row.end), header);
-        if (joined > 1) {
-          note(
-            `warning: lines ${row.line} to ${
-              row.line + joined - 1
-            } look like rows, but quotes make them one`,
-          );
+        const entry = entryOf(cells, header, columns);
+        const breaks = lineEndsIn(cells?.join() ?? "", dialect);
+        if (breaks > 0 && (typeof entry === "string" || seemsJoined(cells ?? [], header))) {
+          const lines = `lines ${row.line} to ${row.line + breaks}`;
+          note(`warning: ${lines} are read as one row, because of their quotes`);
         }
-        visit(row, entryOf(cells, header, columns));
+        visit(row, entry);
       });
     },
     entryAt(row) {
@@ -106,13 +105,11 @@ export function csvRows(
 function entryOf(cells: string[] | null, header: Header, columns: Columns): Entry | string {
   if (cells === null) return "a quote is not closed, or text follows a closing quote";
   const { names } = header;
-  // A delimiter at the end of the header adds no column.
-  const width = names.findLastIndex((name) => name !== "") + 1;
+  const width = widthOf(names);
   const isWider = cells.length > names.length || cells.slice(width).some((cell) => cell !== "");
   if (isWider || cells.length < width) {
-    return `it has ${
-      plural(cells.length, "cell")
-    }, but the header on line ${header.line} has ${width}`;
+    const named = `the header on line ${header.line} names ${width}`;
+    return `it has ${plural(cells.length, "cell")}, but ${named}`;
   }
   if (cells.every((cell, i) => cell.trim() === names[i])) return "it repeats the header";
   const cellOf = (name: string): string => cells[names.indexOf(name)] as string;
@@ -128,15 +125,38 @@ function entryOf(cells: string[] | null, header: Header, columns: Columns): Entr
   return { key, value: `{${fields.join()}}`, isJson: true };
 }
 
+/** Returns the number of a row's columns. Delimiters at the row's end add none. */
+function widthOf(cells: readonly string[]): number {
+  return cells.findLastIndex((cell) => cell !== "") + 1;
+}
+
 /**
- * Returns the number of a row's lines if each would be a whole row by itself, and otherwise 0. Many
- * programs write tabs without quoting, and then two stray quotes join all rows between them. Commas
- * prove nothing, because the lines of a quoted text often have one each.
+ * True if a cell of several lines has the delimiters of a whole row. Many programs write tabs
+ * without quoting, and then two stray quotes join all rows between them. Commas prove nothing,
+ * because a quoted text often has many.
  */
-function joinedRowsIn(written: string, { dialect: { delimiter, newline }, names }: Header): number {
-  if (delimiter === ",") return 0;
-  const lines = written.split(newline).filter((line) => line !== "");
-  return lines.every((line) => line.split(delimiter).length === names.length) ? lines.length : 0;
+function seemsJoined(cells: string[], { dialect: { delimiter, newline }, names }: Header): boolean {
+  return delimiter !== "," &&
+    cells.some((cell) => cell.includes(newline) && cell.split(delimiter).length >= widthOf(names));
+}
+
+/**
+ * Throws if the lines right above the header are a table of its width, and no title. The header is
+ * then a row of data, which happens to have the key's name as a cell.
+ */
+function refuseTableAbove(text: string, header: Header, key: string): void {
+  const width = widthOf(header.names);
+  let table: (Row & { readonly cells: string[] })[] = [];
+  eachRow(text, { line: 1, start: 0, end: header.start }, header.dialect, (row, cells) => {
+    if (table.at(-1)?.end !== row.start) table = [];
+    if (cells !== null && widthOf(cells) === width) table.push({ ...row, cells });
+  });
+  const [first, second] = table;
+  if (width === 1 || !first || !second || table.at(-1)?.end !== header.start) return;
+  const reason = `line ${header.line} is the first with a cell '${key}', but its table begins on ` +
+    `line ${first.line}, with: ${shorten(first.cells.join(", "), 300)}`;
+  const advice = "Name one of these columns, or put an empty line above the header";
+  throw new ClusterError("refused", `${reason}. ${advice}`);
 }
 
 /**

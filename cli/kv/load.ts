@@ -75,8 +75,9 @@ function readerOfInput(file: string | undefined, columns: Columns): RowReader {
  */
 function textOf(bytes: Uint8Array): string {
   const { text, encoding } = decodedFile(bytes);
-  if (encoding.startsWith("utf-16") && text.includes("\ufffd")) {
-    log(`warning: line ${lineAt(text, text.indexOf("\ufffd"))} has a damaged character`);
+  if (encoding.startsWith("utf-16") && !isIntact(bytes, encoding)) {
+    const place = `near line ${lineAt(text, text.indexOf("\ufffd"))}`;
+    throw new ClusterError("refused", `it has damaged UTF-16 ${place}, or is cut off there`);
   }
   if (encoding !== "windows-1252") return text;
   const asUtf8 = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
@@ -86,6 +87,15 @@ function textOf(bytes: Uint8Array): string {
   }
   log(`warning: ${reason}, so the file is read as Windows-1252`);
   return text;
+}
+
+function isIntact(bytes: Uint8Array, encoding: string): boolean {
+  try {
+    new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Tells CSV from JSON lines by what comes first: a header, or a line that opens a JSON object. */

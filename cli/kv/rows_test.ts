@@ -69,31 +69,49 @@ Deno.test("kv load: a bad row of CSV is named, and takes no other row with it", 
     [2, quote],
     [3, "2", "b"],
     [4, quote],
-    [5, "it has 1 cell, but the header on line 1 has 2"],
-    [6, "it has 3 cells, but the header on line 1 has 2"],
+    [5, "it has 1 cell, but the header on line 1 names 2"],
+    [6, "it has 3 cells, but the header on line 1 names 2"],
     [7, "it repeats the header"],
     [8, quote],
-    [9, "it has 1 cell, but the header on line 1 has 2"],
+    [9, "it has 1 cell, but the header on line 1 names 2"],
     [10, quote],
     [11, "8", "c"],
   ]);
 });
 
-Deno.test("kv load: quotes that join rows of a file with tabs get a warning", () => {
+Deno.test("kv load: quotes that seem to join rows get a warning", () => {
   const notesOf = (text) => {
     const notes = [];
     readerOf(text, { key: "id" }, (note) => notes.push(note)).scan(() => {});
     return notes.join();
   };
   match(notesOf('id\tv\n1\t"a\n2\tb\n3\t12"\n'), /^warning: lines 2 to 4 /);
+  match(notesOf('id\tv\t\r\n1\t"a\r\n\r\nragged\r\n3\t12"\r\n'), /^warning: lines 2 to 5 /);
+  match(
+    notesOf('id,v\n1,"a\n2,b\n3",c\n'),
+    /^warning: lines 2 to 4 /,
+    "a bad row of several lines",
+  );
   equal(notesOf('id\tv\n1\t"a\nb"\n2\t"c\td"'), "");
+  equal(notesOf('id,v\n1,"Smith, Ann\nOslo, Norway"'), "");
+});
+
+Deno.test("kv load: a row in the middle of a table is not taken for its header", () => {
+  throws(
+    () => read("Languages\n\nID,Name\nen,English\nid,Indonesian\nit,Italian"),
+    /line 5 is the first with a cell 'id', but .* begins on line 3, with: ID, Name/,
+  );
+  for (const title of ["Users, all\n", "By,Ann\nOn,Monday\n,\n", "Users,\nof May,\n"]) {
+    equal(read(`${title}id,v\n1,a`).length, 1);
+  }
+  equal(read("Users\nof May\nid\n1").length, 1);
 });
 
 Deno.test("kv load: columns without a name, and mixed line ends", () => {
   deepEqual(read(",id, __proto__ ,\r\n0,a,b,\n,c,d\r\r\n1,e,Smith, John"), [
     [2, "a", '{"":"0","id":"a","__proto__":"b"}'],
     [3, "c", '{"id":"c","__proto__":"d"}'],
-    [4, "it has 4 cells, but the header on line 1 has 3"],
+    [4, "it has 4 cells, but the header on line 1 names 3"],
   ]);
   deepEqual(read(",,id\n,,a\n1,2,b"), [
     [2, "a", '{"id":"a"}'],
