@@ -22,10 +22,7 @@ interface Reading {
   readonly file: string;
   /** The line that read the clock, then the line of its caller if that is in the same file. */
   readonly lines: readonly number[];
-  /** The nearest calls on the stack, each as its file, line and column. */
-  readonly callers: readonly string[];
-  /** The one of `callers` that is made by a constructor, if there is one. */
-  readonly inConstructor: string | undefined;
+  readonly isInConstructor: boolean;
   readonly isLoading: boolean;
 }
 
@@ -42,20 +39,24 @@ const testLines = new Map<string, number>();
 /** The keys in `early` whose objects the current run has created again, so they are harmless. */
 const recreated = new Set<string>();
 const inspections = { outside: 0, inside: 0 };
+/** The places in constructors, as file, line and column, from which a clock has been read. */
+const constructorPlaces = new Set<string>();
+
+/** V8 does not always mark the frame of an optimised constructor, so a known place counts too. */
+function isOfConstructor(frame: NodeJS.CallSite): boolean {
+  const file = frame.getFileName();
+  const place = `${file}:${frame.getLineNumber()}:${frame.getColumnNumber()}`;
+  if (file && frame.isConstructor()) constructorPlaces.add(place);
+  return constructorPlaces.has(place);
+}
 
 function readingOf(frames: readonly NodeJS.CallSite[]): Reading {
   const file = frames[0]?.getFileName() ?? "";
-  const nearest = frames.slice(0, CONSTRUCTOR_FRAMES);
-  const callers = nearest.map((frame) =>
-    `${frame.getFileName()}:${frame.getLineNumber()}:${frame.getColumnNumber()}`
-  );
   return {
     file,
     lines: frames.slice(0, 2).filter((frame) => frame.getFileName() === file)
       .map((frame) => frame.getLineNumber() ?? 0),
-    callers,
-    inConstructor:
-      callers[nearest.findIndex((frame) => frame.isConstructor() && frame.getFileName())],
+    isInConstructor: frames.slice(0, CONSTRUCTOR_FRAMES).some(isOfConstructor),
     isLoading: frames.some((frame) => isOfModule(frame, frame === frames.at(-1))),
   };
 }
@@ -101,10 +102,9 @@ export function noteReading(
   const key = `${clock} ${reading.file}`;
   const first = early.get(key);
   if (first === undefined || ms >= first.ms) return;
-  // V8 does not always mark the frame of an optimised constructor as one, so its place counts too.
-  const isSamePlace = first.inConstructor === undefined
-    ? `${reading.lines}` === `${first.lines}`
-    : reading.inConstructor !== undefined || reading.callers.includes(first.inConstructor);
+  const isSamePlace = first.isInConstructor
+    ? reading.isInConstructor
+    : `${reading.lines}` === `${first.lines}`;
   if (isSamePlace) recreated.add(key);
   if (recreated.has(key) || isStopwatch(first, reading)) return;
   sandbox.live.warnings.add(
@@ -115,9 +115,9 @@ export function noteReading(
 }
 
 function remember(clock: Clock, ms: number, reading: Reading): void {
-  const { file, inConstructor, isLoading } = reading;
+  const { file, isInConstructor, isLoading } = reading;
   const key = `${clock} ${file}`;
-  const isKept = inConstructor !== undefined ||
+  const isKept = isInConstructor ||
     (isLoading && !file.includes("node_modules") && !early.has(key));
   if (isKept && !/^(node:|ext:|$)/.test(file)) early.set(key, { ...reading, ms });
 }
@@ -129,7 +129,7 @@ function remember(clock: Clock, ms: number, reading: Reading): void {
  */
 function isStopwatch(outside: Reading, inRun: Reading): boolean {
   const runLine = testLines.get(outside.file);
-  if (runLine === undefined || outside.inConstructor !== undefined) return false;
+  if (runLine === undefined || outside.isInConstructor) return false;
   const [outsideLine = 0] = outside.lines;
   const [readLine = 0, callerLine] = inRun.lines;
   const isReadByHelper = outsideLine < readLine && readLine < runLine && callerLine !== undefined;

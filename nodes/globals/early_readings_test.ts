@@ -4,6 +4,7 @@ import { simulate } from "../client/simulation.ts";
 
 function Limiter() {
   this.startedMs = Date.now();
+  this.usedMs = Date.now();
 }
 
 const ageOf = ({ startedMs }) => Date.now() - startedMs;
