@@ -76,7 +76,7 @@ verb(
   (connection, _, key) => get(connection, key),
 );
 
-verb<PutFlags>(
+const putting: Command = verb<PutFlags>(
   "put <key> [value]",
   "replace a key's value; it may also come from standard input",
   put,
@@ -89,7 +89,14 @@ verb<PutFlags>(
   .option("--context <context>", "replace only the values that this context has seen")
   .addOption(
     new Option("--sibling", "replace nothing: keep the other values").conflicts("context"),
-  );
+  )
+  .hook("preAction", () => {
+    // In other programs, this dash means standard input.
+    if (putting.args[1] !== "-" || Deno.args.includes("--")) return;
+    putting.error(
+      "error: to read standard input, leave the value out. To store '-', write -- first",
+    );
+  });
 
 const deletion: Command = verb<KeysFlags>(
   "delete [key]",
@@ -123,7 +130,7 @@ verb<LoadFlags>(
 readArguments(command);
 // The runtime has replaced an argument's bytes that are not UTF-8 with this character.
 if (Deno.args.some((arg) => arg.includes("\ufffd"))) {
-  const advice = "Give such a value as a file, or use curl for such a key";
+  const advice = "Give such a value or file on standard input, and use curl for such a key";
   fail(`an argument is not UTF-8, or has U+FFFD. ${advice}`, EXIT_REFUSED);
 }
 try {

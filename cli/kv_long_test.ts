@@ -59,6 +59,8 @@ Deno.test("kv: gets, puts, deletes, lists and loads keys", (t) =>
       for (const input of ["", "--file -", "--file <(false)"]) {
         await sh(2, `false | kv put kept ${input}`, /is empty, so nothing was stored/);
       }
+      await sh(2, "echo new | kv put kept -", /leave the value out/);
+      assert.equal(await out("kv put -- dash - && kv get dash"), "-");
       assert.equal((await stored("kept"))[0], "v");
       assert.equal(await out("kv put kept '' && kv get kept"), "");
       assert.equal(await out("touch empty; kv put empty --file empty && kv get empty"), "");
@@ -137,6 +139,7 @@ Deno.test("kv: gets, puts, deletes, lists and loads keys", (t) =>
       const utf16 = "printf 'i\\0d\\0\\n\\0\\xfd\\xff";
       await sh(0, `${utf16}' | kv load --key id`);
       await sh(2, `${utf16}\\n\\0c\\0u' | kv load --key id`, /damaged UTF-16/);
+      await sh(1, `printf 'id,v\\n2\\0,\\0b\\0' | ${load}`, /line 2 .* its key has a NUL/);
       assert.deepEqual(await stored("e"), ["é", "text/plain; charset=utf-8"]);
     });
 

@@ -37,11 +37,17 @@ const papa: {
 const DELIMITERS = [",", ";", "\t", "|"];
 /** How far from the text's start the header is looked for, in characters. */
 const HEAD_LENGTH = 262_144;
+/** So many rows of one width are a table, and no title. */
+const TABLE_ROWS_MIN = 20;
+const LIST_LENGTH_MAX = 300;
 const BYTE_ORDER_MARK = "\ufeff";
 
 /**
  * Returns the first row that has the column `key`, with any delimiter. If there is none, returns
- * the widest row, which is the best guess for an error message. Returns null for an empty text.
+ * the best guess at the header, for an error message. Returns null for an empty text.
+ *
+ * A row of data may have `key` as a cell, as `id,Indonesian` has. It is not taken for the header if
+ * an earlier row has `key` in another case, or if a table stands above it.
  */
 export function findHeader(text: string, key: string): Header | null {
   const head = text.slice(0, HEAD_LENGTH);
@@ -54,8 +60,16 @@ export function findHeader(text: string, key: string): Header | null {
     });
   }
   rows.sort((a, b) => a.line - b.line);
-  return rows.find(({ names }) => names.includes(key)) ??
-    rows.sort((a, b) => b.names.length - a.names.length)[0] ?? null;
+  const isLikeKey = (name: string): boolean => name.toLowerCase() === key.toLowerCase();
+  const found = rows.find(({ names }) =>
+    names.includes(key) || (widthOf(names) > 1 && names.some(isLikeKey))
+  );
+  if (found === undefined) return rows.sort((a, b) => b.names.length - a.names.length)[0] ?? null;
+  const above = rows.filter(({ line, dialect, names }) =>
+    line < found.line && dialect === found.dialect && names.length === found.names.length &&
+    widthOf(names) > 1
+  );
+  return above.length >= TABLE_ROWS_MIN ? above[0] as Header : found;
 }
 
 /** Returns the reader of the rows below `header`. Throws if the header does not fit `columns`. */
@@ -66,13 +80,12 @@ export function csvRows(
   note: (text: string) => void,
 ): RowReader {
   const { dialect, names } = header;
-  if (names.includes(columns.key)) refuseTableAbove(text, header, columns.key);
+  const shown = shorten(names.join(", "), LIST_LENGTH_MAX);
   const chosen = [columns.key, columns.value ?? columns.key];
   for (const name of chosen) {
     if (names.includes(name)) continue;
-    const reason = `it has no column '${name}'. Line ${header.line} has: ` +
-      `${shorten(names.join(", "), 300)}.${suggestion(name, names)}`;
-    throw new ClusterError("refused", reason);
+    const reason = `its header, line ${header.line}, has no column '${name}', only: ${shown}.`;
+    throw new ClusterError("refused", reason + suggestion(name, names));
   }
   const used = columns.value === undefined ? names.filter((name) => name !== "") : chosen;
   const repeated = used.find((name) => names.indexOf(name) !== names.lastIndexOf(name));
@@ -80,19 +93,25 @@ export function csvRows(
     const reason = `its header, line ${header.line}, has two columns '${repeated}': rename one`;
     throw new ClusterError("refused", reason);
   }
+  if (text.slice(0, header.start).trim() !== "") {
+    note(`The header is on line ${header.line}, and has: ${shown}. What is above it is left out.`);
+  }
   return {
     scan(visit) {
       const line = header.line + lineEndsIn(text.slice(header.start, header.end), dialect);
       const rest = { line, start: header.end, end: text.length };
+      const joined = seemsJoined(names, dialect) ? [`${header.line} to ${line - 1}`] : [];
       eachRow(text, rest, dialect, (row, cells) => {
         const entry = entryOf(cells, header, columns);
-        const breaks = lineEndsIn(cells?.join() ?? "", dialect);
-        if (breaks > 0 && (typeof entry === "string" || seemsJoined(cells ?? [], header))) {
-          const lines = `lines ${row.line} to ${row.line + breaks}`;
-          note(`warning: ${lines} are read as one row, because of their quotes`);
+        if (cells !== null && (typeof entry === "string" || seemsJoined(cells, dialect))) {
+          const breaks = lineEndsIn(cells.join(), dialect);
+          if (breaks > 0) joined.push(`${row.line} to ${row.line + breaks}`);
         }
         visit(row, entry);
       });
+      if (joined.length === 0) return;
+      const what = `quotes join what may be several rows, in ${plural(joined.length, "place")}`;
+      note(`warning: ${what}: lines ${shorten(joined.join(", "), LIST_LENGTH_MAX)}`);
     },
     entryAt(row) {
       let entry: Entry | undefined;
@@ -131,32 +150,13 @@ function widthOf(cells: readonly string[]): number {
 }
 
 /**
- * True if a cell of several lines has the delimiters of a whole row. Many programs write tabs
- * without quoting, and then two stray quotes join all rows between them. Commas prove nothing,
- * because a quoted text often has many.
+ * True if a cell has both a line break and the delimiter. Many programs write tabs without quoting,
+ * and then two stray quotes join all rows between them. Commas prove nothing, because a quoted text
+ * often has some.
  */
-function seemsJoined(cells: string[], { dialect: { delimiter, newline }, names }: Header): boolean {
+function seemsJoined(cells: readonly string[], { delimiter, newline }: Dialect): boolean {
   return delimiter !== "," &&
-    cells.some((cell) => cell.includes(newline) && cell.split(delimiter).length >= widthOf(names));
-}
-
-/**
- * Throws if the lines right above the header are a table of its width, and no title. The header is
- * then a row of data, which happens to have the key's name as a cell.
- */
-function refuseTableAbove(text: string, header: Header, key: string): void {
-  const width = widthOf(header.names);
-  let table: (Row & { readonly cells: string[] })[] = [];
-  eachRow(text, { line: 1, start: 0, end: header.start }, header.dialect, (row, cells) => {
-    if (table.at(-1)?.end !== row.start) table = [];
-    if (cells !== null && widthOf(cells) === width) table.push({ ...row, cells });
-  });
-  const [first, second] = table;
-  if (width === 1 || !first || !second || table.at(-1)?.end !== header.start) return;
-  const reason = `line ${header.line} is the first with a cell '${key}', but its table begins on ` +
-    `line ${first.line}, with: ${shorten(first.cells.join(", "), 300)}`;
-  const advice = "Name one of these columns, or put an empty line above the header";
-  throw new ClusterError("refused", `${reason}. ${advice}`);
+    cells.some((cell) => cell.includes(newline) && cell.includes(delimiter));
 }
 
 /**

@@ -76,8 +76,8 @@ function readerOfInput(file: string | undefined, columns: Columns): RowReader {
 function textOf(bytes: Uint8Array): string {
   const { text, encoding } = decodedFile(bytes);
   if (encoding.startsWith("utf-16") && !isIntact(bytes, encoding)) {
-    const place = `near line ${lineAt(text, text.indexOf("\ufffd"))}`;
-    throw new ClusterError("refused", `it has damaged UTF-16 ${place}, or is cut off there`);
+    const place = `probably on line ${lineAt(text, text.lastIndexOf("\ufffd"))}`;
+    throw new ClusterError("refused", `it has damaged UTF-16 or is cut off, ${place}`);
   }
   if (encoding !== "windows-1252") return text;
   const asUtf8 = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
@@ -109,11 +109,7 @@ export function readerOf(text: string, columns: Columns, note: (text: string) =>
   const jsonStart = text.slice(0, hasKey ? header?.end : text.length).search(/^[ \t]*\{[ \t]*"/m);
   if (jsonStart !== -1) return jsonRows(text, columns);
   if (header === null) throw new ClusterError("refused", "it has no rows");
-  const reader = csvRows(text, header, columns, note);
-  if (text.slice(0, header.start).trim() !== "") {
-    note(`The header is on line ${header.line}. What is above it is left out.`);
-  }
-  return reader;
+  return csvRows(text, header, columns, note);
 }
 
 /** Checks all rows before any is sent, and names the bad ones. */
@@ -140,6 +136,7 @@ function planOf(reader: RowReader, prefix: string): Plan {
 /** Returns why the store would refuse or change an entry; null if it takes the entry as it is. */
 function whyUnfit({ key, value }: Entry, prefix: string): string | null {
   if (key.trim() === "") return "its key is empty";
+  if (key.includes("\0")) return "its key has a NUL character, as if this part were UTF-16";
   if (!value.isWellFormed()) return "its value is not valid Unicode text: it has a lone surrogate";
   const bytes = utf8Length(value);
   if (bytes > VALUE_BYTES_MAX) {

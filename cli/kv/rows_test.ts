@@ -79,32 +79,40 @@ Deno.test("kv load: a bad row of CSV is named, and takes no other row with it", 
   ]);
 });
 
-Deno.test("kv load: quotes that seem to join rows get a warning", () => {
-  const notesOf = (text) => {
-    const notes = [];
-    readerOf(text, { key: "id" }, (note) => notes.push(note)).scan(() => {});
-    return notes.join();
+function notesOf(text) {
+  const notes = [];
+  readerOf(text, { key: "id" }, (note) => notes.push(note)).scan(() => {});
+  return notes.join();
+}
+
+Deno.test("kv load: quotes that seem to join rows get one warning", () => {
+  const joined = {
+    'id\tv\n1\t"a\n2\tb\n3\t12"\n': "2 to 4",
+    'id\tv\t\r\n1\t"a\r\n\r\nragged\r\n3\t12"\r\n': "2 to 5",
+    'id\t"v\n1\t12"\n2\tb': "1 to 2",
+    'id;v;w\n1;"a\n2;b";c\n3;"a;\nb";c': "2 to 3, 4 to 5",
+    'id,v\n1,"a\n2,b\n3",c\n': "2 to 4",
   };
-  match(notesOf('id\tv\n1\t"a\n2\tb\n3\t12"\n'), /^warning: lines 2 to 4 /);
-  match(notesOf('id\tv\t\r\n1\t"a\r\n\r\nragged\r\n3\t12"\r\n'), /^warning: lines 2 to 5 /);
-  match(
-    notesOf('id,v\n1,"a\n2,b\n3",c\n'),
-    /^warning: lines 2 to 4 /,
-    "a bad row of several lines",
-  );
+  for (const [text, lines] of Object.entries(joined)) {
+    match(notesOf(text), new RegExp(`^warning: .*: lines ${lines}$`));
+  }
   equal(notesOf('id\tv\n1\t"a\nb"\n2\t"c\td"'), "");
   equal(notesOf('id,v\n1,"Smith, Ann\nOslo, Norway"'), "");
 });
 
 Deno.test("kv load: a row in the middle of a table is not taken for its header", () => {
   throws(
-    () => read("Languages\n\nID,Name\nen,English\nid,Indonesian\nit,Italian"),
-    /line 5 is the first with a cell 'id', but .* begins on line 3, with: ID, Name/,
+    () => read("Languages\n\nID,Name,Note\nen,English,\nid,Indonesian,\nit,Italian,x"),
+    /line 3, has no column 'id', only: ID, Name, Note/,
   );
-  for (const title of ["Users, all\n", "By,Ann\nOn,Monday\n,\n", "Users,\nof May,\n"]) {
+  throws(
+    () => read(`code,name\n${"en,English\n".repeat(19)}id,Indonesian`),
+    /line 1, has no column 'id', only: code, name/,
+  );
+  for (const title of ["ID\n", "ID,\n", "By,Ann\n".repeat(19), "# a comment,\n".repeat(50)]) {
     equal(read(`${title}id,v\n1,a`).length, 1);
   }
-  equal(read("Users\nof May\nid\n1").length, 1);
+  match(notesOf("Users\nSorted by;id\nid;v\n1;a"), /line 2, and has: Sorted by, id/);
 });
 
 Deno.test("kv load: columns without a name, and mixed line ends", () => {
@@ -149,7 +157,7 @@ Deno.test("kv load: a JSON line and its numbers keep their text", () => {
 Deno.test("kv load: a file that does not fit the flags is refused, with the cause", () => {
   throws(
     () => read("Users\nids;name\n1;a"),
-    /no column 'id'. Line 2 has: ids, name. Did you mean 'ids'/,
+    /line 2, has no column 'id', only: ids, name. Did you mean 'ids'/,
   );
   throws(() => read("id,name\n1,a", { key: "id", value: "city" }), /no column 'city'/);
   throws(() => read("id,name,name\n1,a,b"), /two columns 'name'/);
