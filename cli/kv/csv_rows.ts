@@ -18,6 +18,8 @@ interface Header extends Row {
   readonly dialect: Dialect;
   /** The names of the columns, without surrounding white space. A name may be empty. */
   readonly names: readonly string[];
+  /** A row above that is more likely the header, although it lacks the key's column. */
+  readonly rival?: Header | undefined;
 }
 
 /** Is called with each row that is not empty. `cells` is null if the row's quotes are malformed. */
@@ -44,10 +46,7 @@ const BYTE_ORDER_MARK = "\ufeff";
 
 /**
  * Returns the first row that has the column `key`, with any delimiter. If there is none, returns
- * the best guess at the header, for an error message. Returns null for an empty text.
- *
- * A row of data may have `key` as a cell, as `id,Indonesian` has. It is not taken for the header if
- * an earlier row has `key` in another case, or if a table stands above it.
+ * the widest row, which is the best guess for an error message. Returns null for an empty text.
  */
 export function findHeader(text: string, key: string): Header | null {
   const head = text.slice(0, HEAD_LENGTH);
@@ -60,16 +59,25 @@ export function findHeader(text: string, key: string): Header | null {
     });
   }
   rows.sort((a, b) => a.line - b.line);
-  const isLikeKey = (name: string): boolean => name.toLowerCase() === key.toLowerCase();
-  const found = rows.find(({ names }) =>
-    names.includes(key) || (widthOf(names) > 1 && names.some(isLikeKey))
-  );
+  const found = rows.find(({ names }) => names.includes(key));
   if (found === undefined) return rows.sort((a, b) => b.names.length - a.names.length)[0] ?? null;
+  return { ...found, rival: rivalOf(found, rows, key) };
+}
+
+/**
+ * A row of data may have `key` as a cell, as `id,Indonesian` has. Returns the row above `found` that
+ * is more likely the header: one that has `key` in another case, or the first of a table.
+ */
+function rivalOf(found: Header, rows: readonly Header[], key: string): Header | undefined {
+  // A spreadsheet fills a title's row with empty cells, so a row counts only with two that are not.
+  const widthMin = Math.min(2, found.names.length);
   const above = rows.filter(({ line, dialect, names }) =>
     line < found.line && dialect === found.dialect && names.length === found.names.length &&
-    widthOf(names) > 1
+    widthOf(names) >= widthMin
   );
-  return above.length >= TABLE_ROWS_MIN ? above[0] as Header : found;
+  const isLikeKey = (name: string): boolean => name.toLowerCase() === key.toLowerCase();
+  return above.find(({ names }) => names.some(isLikeKey)) ??
+    (above.length >= TABLE_ROWS_MIN ? above[0] : undefined);
 }
 
 /** Returns the reader of the rows below `header`. Throws if the header does not fit `columns`. */
@@ -79,8 +87,15 @@ export function csvRows(
   columns: Columns,
   note: (text: string) => void,
 ): RowReader {
-  const { dialect, names } = header;
-  const shown = shorten(names.join(", "), LIST_LENGTH_MAX);
+  const { dialect, names, rival } = header;
+  const shown = shorten((rival ?? header).names.join(", "), LIST_LENGTH_MAX);
+  if (rival !== undefined) {
+    const reason =
+      `line ${header.line} has '${columns.key}', but seems to be a row of data below ` +
+      `line ${rival.line}, which has: ${shown}. If line ${header.line} is the header, remove the ` +
+      "lines above it; otherwise correct --key";
+    throw new ClusterError("refused", reason);
+  }
   const chosen = [columns.key, columns.value ?? columns.key];
   for (const name of chosen) {
     if (names.includes(name)) continue;

@@ -103,12 +103,14 @@ Deno.test("kv load: quotes that seem to join rows get one warning", () => {
 Deno.test("kv load: a row in the middle of a table is not taken for its header", () => {
   throws(
     () => read("Languages\n\nID,Name,Note\nen,English,\nid,Indonesian,\nit,Italian,x"),
-    /line 3, has no column 'id', only: ID, Name, Note/,
+    /line 5 has 'id', but .* data below line 3, which has: ID, Name, Note.* remove the lines above/,
   );
   throws(
     () => read(`code,name\n${"en,English\n".repeat(19)}id,Indonesian`),
-    /line 1, has no column 'id', only: code, name/,
+    /line 21 has 'id', but .* data below line 1, which has: code, name/,
   );
+  throws(() => read("ID\nen\nid\nit"), /line 3 has 'id'/);
+  throws(() => read("code,state\nID,Idaho"), /line 1, has no column 'id', only: code, state/);
   for (const title of ["ID\n", "ID,\n", "By,Ann\n".repeat(19), "# a comment,\n".repeat(50)]) {
     equal(read(`${title}id,v\n1,a`).length, 1);
   }
