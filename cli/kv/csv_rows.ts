@@ -46,7 +46,7 @@ const BYTE_ORDER_MARK = "\ufeff";
 
 /**
  * Returns the first row that has the column `key`, with any delimiter. If there is none, returns
- * the widest row, which is the best guess for an error message. Returns null for an empty text.
+ * the best guess at the header, for an error message. Returns null for an empty text.
  */
 export function findHeader(text: string, key: string): Header | null {
   const head = text.slice(0, HEAD_LENGTH);
@@ -60,8 +60,17 @@ export function findHeader(text: string, key: string): Header | null {
   }
   rows.sort((a, b) => a.line - b.line);
   const found = rows.find(({ names }) => names.includes(key));
-  if (found === undefined) return rows.sort((a, b) => b.names.length - a.names.length)[0] ?? null;
+  if (found === undefined) return topOfLongestTable(rows) ?? rows[0] ?? null;
   return { ...found, rival: rivalOf(found, rows, key) };
+}
+
+/** Returns the first row of the most frequent shape that has several columns. */
+function topOfLongestTable(rows: readonly Header[]): Header | undefined {
+  const tables = Map.groupBy(
+    rows.filter(({ names }) => widthOf(names) > 1),
+    ({ dialect, names }) => dialect.delimiter + names.length,
+  );
+  return [...tables.values()].sort((a, b) => b.length - a.length)[0]?.[0];
 }
 
 /**
@@ -72,8 +81,8 @@ function rivalOf(found: Header, rows: readonly Header[], key: string): Header | 
   // A spreadsheet fills a title's row with empty cells, so a row counts only with two that are not.
   const widthMin = Math.min(2, found.names.length);
   const above = rows.filter(({ line, dialect, names }) =>
-    line < found.line && dialect === found.dialect && names.length === found.names.length &&
-    widthOf(names) >= widthMin
+    line < found.line && dialect === found.dialect && widthOf(names) >= widthMin &&
+    (names.length === found.names.length || widthOf(names) === widthOf(found.names))
   );
   const isLikeKey = (name: string): boolean => name.toLowerCase() === key.toLowerCase();
   return above.find(({ names }) => names.some(isLikeKey)) ??
@@ -99,7 +108,7 @@ export function csvRows(
   const chosen = [columns.key, columns.value ?? columns.key];
   for (const name of chosen) {
     if (names.includes(name)) continue;
-    const reason = `its header, line ${header.line}, has no column '${name}', only: ${shown}.`;
+    const reason = `it has no column '${name}'. Line ${header.line} has: ${shown}.`;
     throw new ClusterError("refused", reason + suggestion(name, names));
   }
   const used = columns.value === undefined ? names.filter((name) => name !== "") : chosen;

@@ -109,8 +109,11 @@ Deno.test("kv load: a row in the middle of a table is not taken for its header",
     () => read(`code,name\n${"en,English\n".repeat(19)}id,Indonesian`),
     /line 21 has 'id', but .* data below line 1, which has: code, name/,
   );
+  for (const table of ["ID,Name,\nen,English\nid,Indonesian", "ID,Name\nen,English,\nid,Indo,"]) {
+    throws(() => read(table), /line 3 has 'id'/);
+  }
   throws(() => read("ID\nen\nid\nit"), /line 3 has 'id'/);
-  throws(() => read("code,state\nID,Idaho"), /line 1, has no column 'id', only: code, state/);
+  throws(() => read("code,state\nID,Idaho"), /no column 'id'. Line 1 has: code, state/);
   for (const title of ["ID\n", "ID,\n", "By,Ann\n".repeat(19), "# a comment,\n".repeat(50)]) {
     equal(read(`${title}id,v\n1,a`).length, 1);
   }
@@ -159,8 +162,13 @@ Deno.test("kv load: a JSON line and its numbers keep their text", () => {
 Deno.test("kv load: a file that does not fit the flags is refused, with the cause", () => {
   throws(
     () => read("Users\nids;name\n1;a"),
-    /line 2, has no column 'id', only: ids, name. Did you mean 'ids'/,
+    /no column 'id'. Line 2 has: ids, name. Did you mean 'ids'/,
   );
+  for (
+    const text of ["Staff,,\nID,a,b\n1,2,3", "\nID;a\n2;Meier, Schulz, Co", "\nID,a\n2,Smith, J"]
+  ) {
+    throws(() => read(text), /Line 2 has: ID, a.* Did you mean 'ID'/);
+  }
   throws(() => read("id,name\n1,a", { key: "id", value: "city" }), /no column 'city'/);
   throws(() => read("id,name,name\n1,a,b"), /two columns 'name'/);
   deepEqual(read("id,name,name,v\n1,a,b,c", { key: "id", value: "v" }), [[2, "1", "c"]]);
