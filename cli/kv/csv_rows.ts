@@ -60,17 +60,16 @@ export function findHeader(text: string, key: string): Header | null {
   }
   rows.sort((a, b) => a.line - b.line);
   const found = rows.find(({ names }) => names.includes(key));
-  if (found === undefined) return topOfLongestTable(rows) ?? rows[0] ?? null;
+  if (found === undefined) return widestOf(rows) ?? rows[0] ?? null;
   return { ...found, rival: rivalOf(found, rows, key) };
 }
 
-/** Returns the first row of the most frequent shape that has several columns. */
-function topOfLongestTable(rows: readonly Header[]): Header | undefined {
-  const tables = Map.groupBy(
-    rows.filter(({ names }) => widthOf(names) > 1),
-    ({ dialect, names }) => dialect.delimiter + names.length,
-  );
-  return [...tables.values()].sort((a, b) => b.length - a.length)[0]?.[0];
+/** Returns the first of the widest rows, with the delimiter that splits the most rows. */
+function widestOf(rows: readonly Header[]): Header | undefined {
+  const split = rows.filter(({ names }) => widthOf(names) > 1);
+  const [most] = [...Map.groupBy(split, ({ dialect }) => dialect).values()]
+    .sort((a, b) => b.length - a.length);
+  return most?.sort((a, b) => widthOf(b.names) - widthOf(a.names))[0];
 }
 
 /**

@@ -164,9 +164,13 @@ Deno.test("kv load: a file that does not fit the flags is refused, with the caus
     () => read("Users\nids;name\n1;a"),
     /no column 'id'. Line 2 has: ids, name. Did you mean 'ids'/,
   );
-  for (
-    const text of ["Staff,,\nID,a,b\n1,2,3", "\nID;a\n2;Meier, Schulz, Co", "\nID,a\n2,Smith, J"]
-  ) {
+  const slips = [
+    "Staff,,\nID,a,b\n1,2,3",
+    "\nID;a\n2;Meier, Schulz, Co",
+    "\nID,a,optional\n1,2\n3,4",
+    "\nID,a,\n1,2\n3,4",
+  ];
+  for (const text of slips) {
     throws(() => read(text), /Line 2 has: ID, a.* Did you mean 'ID'/);
   }
   throws(() => read("id,name\n1,a", { key: "id", value: "city" }), /no column 'city'/);
