@@ -60,16 +60,20 @@ export function findHeader(text: string, key: string): Header | null {
   }
   rows.sort((a, b) => a.line - b.line);
   const found = rows.find(({ names }) => names.includes(key));
-  if (found === undefined) return widestOf(rows) ?? rows[0] ?? null;
+  if (found === undefined) return fullestOf(rows) ?? rows[0] ?? null;
   return { ...found, rival: rivalOf(found, rows, key) };
 }
 
-/** Returns the first of the widest rows, with the delimiter that splits the most rows. */
-function widestOf(rows: readonly Header[]): Header | undefined {
+/** Returns the first of the fullest rows, with the delimiter that splits the most rows. */
+function fullestOf(rows: readonly Header[]): Header | undefined {
   const split = rows.filter(({ names }) => widthOf(names) > 1);
   const [most] = [...Map.groupBy(split, ({ dialect }) => dialect).values()]
     .sort((a, b) => b.length - a.length);
-  return most?.sort((a, b) => widthOf(b.names) - widthOf(a.names))[0];
+  return most?.sort((a, b) => filled(b.names).length - filled(a.names).length)[0];
+}
+
+function filled(cells: readonly string[]): string[] {
+  return cells.filter((cell) => cell !== "");
 }
 
 /**
@@ -108,9 +112,9 @@ export function csvRows(
   for (const name of chosen) {
     if (names.includes(name)) continue;
     const reason = `it has no column '${name}'. Line ${header.line} has: ${shown}.`;
-    throw new ClusterError("refused", reason + suggestion(name, names));
+    throw new ClusterError("refused", reason + suggestion(name, filled(names)));
   }
-  const used = columns.value === undefined ? names.filter((name) => name !== "") : chosen;
+  const used = columns.value === undefined ? filled(names) : chosen;
   const repeated = used.find((name) => names.indexOf(name) !== names.lastIndexOf(name));
   if (repeated !== undefined) {
     const reason = `its header, line ${header.line}, has two columns '${repeated}': rename one`;

@@ -169,10 +169,12 @@ Deno.test("kv load: a file that does not fit the flags is refused, with the caus
     "\nID;a\n2;Meier, Schulz, Co",
     "\nID,a,optional\n1,2\n3,4",
     "\nID,a,\n1,2\n3,4",
+    "\nID,a,,\n1,2,,\n,,,stray",
   ];
   for (const text of slips) {
     throws(() => read(text), /Line 2 has: ID, a.* Did you mean 'ID'/);
   }
+  throws(() => read(",year,amount\n0,1,2"), /amount\.$/);
   throws(() => read("id,name\n1,a", { key: "id", value: "city" }), /no column 'city'/);
   throws(() => read("id,name,name\n1,a,b"), /two columns 'name'/);
   deepEqual(read("id,name,name,v\n1,a,b,c", { key: "id", value: "v" }), [[2, "1", "c"]]);
