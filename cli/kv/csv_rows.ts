@@ -69,7 +69,9 @@ function fullestOf(rows: readonly Header[]): Header | undefined {
   const split = rows.filter(({ names }) => widthOf(names) > 1);
   const [most] = [...Map.groupBy(split, ({ dialect }) => dialect).values()]
     .sort((a, b) => b.length - a.length);
-  return most?.sort((a, b) => filled(b.names).length - filled(a.names).length)[0];
+  // The first cell does not count, because pandas and R leave the first column without a name.
+  const countOf = ({ names }: Header): number => filled(names.slice(1)).length;
+  return most?.sort((a, b) => countOf(b) - countOf(a))[0];
 }
 
 function filled(cells: readonly string[]): string[] {
