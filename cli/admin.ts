@@ -4,16 +4,15 @@
  */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { z } from "zod";
-import { asFailure } from "../cluster/client/cluster_error.ts";
 import type { ActName, PlanFields } from "../lib/client/node_requests.ts";
 import { WEIGHT_MAX } from "../lib/node_api/limits.ts";
 import { acceptLoss } from "./admin/accept_loss.ts";
-import { Access, addCommonFlags, type CommonFlags, exitCodeOf, nodeUrl } from "./admin/access.ts";
+import { Access, addCommonFlags, type CommonFlags, nodeUrl } from "./admin/access.ts";
 import { exportCluster, type ExportFlags } from "./admin/backup/export.ts";
 import { importCluster } from "./admin/backup/import.ts";
 import { change, type ChangeFlags } from "./admin/changes.ts";
+import { exitAfter } from "./admin/exit_after.ts";
 import { showKey } from "./admin/key.ts";
-import { log } from "./admin/output.ts";
 import { repair } from "./admin/repair.ts";
 import { safeToStop } from "./admin/safe_to_stop.ts";
 import { status } from "./admin/status.ts";
@@ -150,10 +149,4 @@ verb("import", "merge an export into the cluster", importCluster)
   .option("--dry-run", "check the file and count, but write nothing");
 
 readArguments(command);
-try {
-  Deno.exit(await act());
-} catch (error) {
-  const failure = asFailure(error);
-  log(`error: ${failure.message}`);
-  Deno.exit(exitCodeOf(failure));
-}
+await exitAfter(act);

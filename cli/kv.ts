@@ -1,10 +1,9 @@
 /** `deno task kv`: reads and writes keys from a shell. It is a thin layer over the client library. */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { asFailure } from "../cluster/client/cluster_error.ts";
 import { CA_HELP } from "../cluster/client/trust.ts";
 import { NODES_VARIABLE } from "../nodes/config/nodes_variable.ts";
-import { exitCodeOf, urls } from "./admin/access.ts";
-import { log } from "./admin/output.ts";
+import { urls } from "./admin/access.ts";
+import { exitAfter } from "./admin/exit_after.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { Connection, type ConnectionFlags } from "./kv/connection.ts";
 import type { LoadFlags } from "./kv/load.ts";
@@ -133,10 +132,4 @@ if (Deno.args.some((arg) => arg.includes("\ufffd"))) {
   const advice = "Give such a value or file on standard input, and use curl for such a key";
   fail(`an argument is not UTF-8, or has U+FFFD. ${advice}`, EXIT_REFUSED);
 }
-try {
-  Deno.exit(await act());
-} catch (error) {
-  const failure = asFailure(error);
-  log(`error: ${failure.message}`);
-  Deno.exit(exitCodeOf(failure));
-}
+await exitAfter(act);

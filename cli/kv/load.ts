@@ -11,7 +11,8 @@ import { log, report } from "../admin/output.ts";
 import { showProgress } from "../progress.ts";
 import { exitCodeFor, summaryOf, type Write, writeMany } from "./bulk.ts";
 import type { Connection } from "./connection.ts";
-import { csvRows, findHeader } from "./csv_rows.ts";
+import { findHeader } from "./csv_header.ts";
+import { csvRows } from "./csv_rows.ts";
 import { nameOfInput, readInput } from "./input.ts";
 import { jsonRows } from "./json_rows.ts";
 import type { Columns, Entry, Row, RowReader } from "./rows.ts";
@@ -71,11 +72,11 @@ function readerOfInput(file: string | undefined, columns: Columns): RowReader {
 
 /**
  * Decodes a file. One bad byte makes a file count as Windows-1252, which would garble all its other
- * characters beyond ASCII if they are UTF-8. Such a file is refused.
+ * characters beyond ASCII if they are UTF-8. Such a file is refused, as is malformed UTF-16.
  */
 function textOf(bytes: Uint8Array): string {
   const { text, encoding } = decodedFile(bytes);
-  if (encoding.startsWith("utf-16") && !isIntact(bytes, encoding)) {
+  if (encoding.startsWith("utf-16") && text.includes("\ufffd") && !isIntact(bytes, encoding)) {
     const place = `probably on line ${lineAt(text, text.lastIndexOf("\ufffd"))}`;
     throw new ClusterError("refused", `it has damaged UTF-16 or is cut off, ${place}`);
   }
