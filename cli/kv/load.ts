@@ -4,7 +4,6 @@ import { pathOf } from "../../lib/client/key_path.ts";
 import { JSON_TYPE } from "../../lib/client/values.ts";
 import { utf8Length, validateKey } from "../../lib/dynamo/requests/request_options.ts";
 import { VALUE_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
-import { decodedFile } from "../../lib/file_text.ts";
 import { plural } from "../../lib/text/format.ts";
 import { EXIT_UNWELL } from "../admin/access.ts";
 import { log, report } from "../admin/output.ts";
@@ -13,6 +12,7 @@ import { exitCodeFor, summaryOf, type Write, writeMany } from "./bulk.ts";
 import type { Connection } from "./connection.ts";
 import { findHeader } from "./csv_header.ts";
 import { csvRows } from "./csv_rows.ts";
+import { textOf } from "./encoding.ts";
 import { nameOfInput, readInput } from "./input.ts";
 import { jsonRows } from "./json_rows.ts";
 import type { Columns, Entry, Row, RowReader } from "./rows.ts";
@@ -63,39 +63,10 @@ export async function load(
 function readerOfInput(file: string | undefined, columns: Columns): RowReader {
   const bytes = readInput(file, "table");
   try {
-    return readerOf(textOf(bytes), columns, log);
+    return readerOf(textOf(bytes, log), columns, log);
   } catch (error) {
     const reason = asFailure(error).message;
     throw new ClusterError("refused", `cannot load ${nameOfInput(file)}: ${reason}`);
-  }
-}
-
-/**
- * Decodes a file. One bad byte makes a file count as Windows-1252, which would garble all its other
- * characters beyond ASCII if they are UTF-8. Such a file is refused, as is malformed UTF-16.
- */
-function textOf(bytes: Uint8Array): string {
-  const { text, encoding } = decodedFile(bytes);
-  if (encoding.startsWith("utf-16") && text.includes("\ufffd") && !isIntact(bytes, encoding)) {
-    const place = `probably on line ${lineAt(text, text.lastIndexOf("\ufffd"))}`;
-    throw new ClusterError("refused", `it has damaged UTF-16 or is cut off, ${place}`);
-  }
-  if (encoding !== "windows-1252") return text;
-  const asUtf8 = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
-  const reason = `line ${lineAt(asUtf8, asUtf8.indexOf("\ufffd"))} is not UTF-8`;
-  if (/[^\p{ASCII}\ufffd]/u.test(asUtf8) || text.includes("\0")) {
-    throw new ClusterError("refused", `${reason}. Save the file as CSV or JSON lines in UTF-8`);
-  }
-  log(`warning: ${reason}, so the file is read as Windows-1252`);
-  return text;
-}
-
-function isIntact(bytes: Uint8Array, encoding: string): boolean {
-  try {
-    new TextDecoder(encoding, { fatal: true }).decode(bytes);
-    return true;
-  } catch {
-    return false;
   }
 }
 
@@ -144,8 +115,4 @@ function whyUnfit({ key, value }: Entry, prefix: string): string | null {
     return `its value must have at most ${VALUE_BYTES_MAX} bytes: it has ${bytes}`;
   }
   return validateKey(prefix + key) ?? pathOf("PUT", prefix + key, {}).wrong ?? null;
-}
-
-function lineAt(text: string, index: number): number {
-  return text.slice(0, index).split(/\r*\n|\r/).length;
 }
