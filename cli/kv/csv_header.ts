@@ -8,6 +8,8 @@ export interface Header extends Row {
   readonly names: readonly string[];
   /** A row above that is more likely the header, although it lacks the key's column. */
   readonly rival?: Header | undefined;
+  /** A row close below, or this row with another delimiter, that has the key's column too. */
+  readonly alternative?: Header | undefined;
 }
 
 const DELIMITERS = [",", ";", "\t", "|"];
@@ -33,7 +35,20 @@ export function findHeader(text: string, key: string): Header | null {
   rows.sort((a, b) => a.line - b.line);
   const found = rows.find(({ names }) => names.includes(key));
   if (found === undefined) return fullestOf(rows) ?? rows[0] ?? null;
-  return { ...found, rival: rivalOf(found, rows, key) };
+  return {
+    ...found,
+    rival: rivalOf(found, rows, key),
+    alternative: alternativeTo(found, rows, key),
+  };
+}
+
+/** A title may have `key` as a cell too, as `Sorted by,id` has. Then the header is close below. */
+function alternativeTo(found: Header, rows: readonly Header[], key: string): Header | undefined {
+  const columnsOf = ({ names }: Header): string => JSON.stringify(filled(names));
+  return rows.find((row) =>
+    row.line <= found.line + TABLE_ROWS_MIN && row.names.includes(key) &&
+    columnsOf(row) !== columnsOf(found)
+  );
 }
 
 /** Takes the delimiter that splits the most rows, and returns its row with the most filled cells. */

@@ -16,8 +16,8 @@ export function csvRows(
   columns: Columns,
   note: (text: string) => void,
 ): RowReader {
-  const { dialect, names, rival } = header;
-  const shown = shorten((rival ?? header).names.join(", "), LIST_LENGTH_MAX);
+  const { dialect, names, rival, alternative } = header;
+  const shown = namesIn(rival ?? header);
   if (rival !== undefined) {
     const reason =
       `line ${header.line} has '${columns.key}', but seems to be a row of data below ` +
@@ -39,6 +39,16 @@ export function csvRows(
   }
   if (text.slice(0, header.start).trim() !== "") {
     note(`The header is on line ${header.line}, and has: ${shown}. What is above it is left out.`);
+  }
+  if (alternative !== undefined) {
+    const advice = alternative.line === header.line
+      ? `If its cells are separated by ${JSON.stringify(alternative.dialect.delimiter)}, ` +
+        "rename the columns that contain another separator"
+      : "If that is the header, remove the lines above it";
+    note(
+      `warning: line ${header.line} is taken as the header, with: ${shown}. But line ` +
+        `${alternative.line} can be read as: ${namesIn(alternative)}. ${advice}`,
+    );
   }
   return {
     scan(visit) {
@@ -63,6 +73,10 @@ export function csvRows(
       return entry as Entry;
     },
   };
+}
+
+function namesIn({ names }: Header): string {
+  return shorten(names.join(", "), LIST_LENGTH_MAX);
 }
 
 function entryOf(cells: string[] | null, header: Header, columns: Columns): Entry | string {

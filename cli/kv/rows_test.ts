@@ -120,6 +120,22 @@ Deno.test("kv load: a row in the middle of a table is not taken for its header",
   match(notesOf("Users\nSorted by;id\nid;v\n1;a"), /line 2, and has: Sorted by, id/);
 });
 
+Deno.test("kv load: another row or separator that would give a header gets a warning", () => {
+  const doubts = {
+    "Sorted by,id\n\nid,name\n1,Ada": "3 .*: id, name",
+    "id,,\nAs of May,,\nid,name,code\n1,Ada,x": "3 .*: id, name, code",
+    "id\nid;name\n1;Ada": "2 .*: id, name",
+    "id;ref (type,id,rev)\n1;doc,77,2": "1 .*: id, ref",
+  };
+  for (const [text, other] of Object.entries(doubts)) {
+    match(notesOf(text), new RegExp(`^warning: line 1 is taken as the header.* line ${other}`));
+  }
+  equal(read("id,name\nid,Indonesian").length, 1);
+  for (const text of ["id\t\n1", "id,v\nid,v", `id,v\n${"en,English\n".repeat(20)}id,Indonesian`]) {
+    equal(notesOf(text), "");
+  }
+});
+
 Deno.test("kv load: columns without a name, and mixed line ends", () => {
   deepEqual(read(",id, __proto__ ,\r\n0,a,b,\n,c,d\r\r\n1,e,Smith, John"), [
     [2, "a", '{"":"0","id":"a","__proto__":"b"}'],
@@ -182,4 +198,7 @@ Deno.test("kv load: a file that does not fit the flags is refused, with the caus
     throws(() => read(json), /one object on each line/);
   }
   throws(() => read("\n \n"), /no rows/);
+  for (const misread of ["\0i\0d\0\n\0", "\rT,\0i\0d\0\n\0", '\0{\0"\0i\0d\0"\0']) {
+    throws(() => read(misread), /NUL characters.* in UTF-8/);
+  }
 });
