@@ -25,6 +25,7 @@ export function csvRows(
       "lines above it; otherwise correct --key";
     throw new ClusterError("refused", reason);
   }
+  if (alternative !== undefined) note(doubtBetween(header, alternative));
   const chosen = [columns.key, columns.value ?? columns.key];
   for (const name of chosen) {
     if (names.includes(name)) continue;
@@ -39,16 +40,6 @@ export function csvRows(
   }
   if (text.slice(0, header.start).trim() !== "") {
     note(`The header is on line ${header.line}, and has: ${shown}. What is above it is left out.`);
-  }
-  if (alternative !== undefined) {
-    const advice = alternative.line === header.line
-      ? `If its cells are separated by ${JSON.stringify(alternative.dialect.delimiter)}, ` +
-        "rename the columns that contain another separator"
-      : "If that is the header, remove the lines above it";
-    note(
-      `warning: line ${header.line} is taken as the header, with: ${shown}. But line ` +
-        `${alternative.line} can be read as: ${namesIn(alternative)}. ${advice}`,
-    );
   }
   return {
     scan(visit) {
@@ -73,6 +64,16 @@ export function csvRows(
       return entry as Entry;
     },
   };
+}
+
+function doubtBetween(header: Header, alternative: Header): string {
+  const advice = alternative.line === header.line
+    ? `If its cells are separated by ${JSON.stringify(alternative.dialect.delimiter)}, ` +
+      "rename the columns that contain another separator"
+    : "If that is the header, remove the lines above it";
+  return `warning: line ${header.line} is taken as the header, with: ${namesIn(header)}. ` +
+    `But line ${alternative.line} can be read as: ${namesIn(alternative)}. ` +
+    `${advice}, and delete the keys that were stored by mistake`;
 }
 
 function namesIn({ names }: Header): string {

@@ -25,6 +25,16 @@ function checkUtf16(
   isLittleEndian: boolean,
   note: (text: string) => void,
 ): void {
+  // Appended UTF-8 is valid UTF-16, mostly Chinese. Only the end of its last line gives it away,
+  // and a few real characters end with the same byte.
+  const lineEnds = [0x0a, 0x0d];
+  if (lineEnds.includes(bytes.at(-1) as number) && !/[\r\n]/.test(text.slice(-1))) {
+    note(
+      "warning: the file is UTF-16, but ends as if lines of UTF-8 were appended. If so, they are " +
+        `misread as a part of line ${lineAt(text, text.length)}. Convert the original file ` +
+        "to UTF-8, and then append them again",
+    );
+  }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const unitAt = (index: number): number | null =>
     2 * index + 2 > bytes.length ? null : view.getUint16(2 * index, isLittleEndian);
@@ -34,15 +44,6 @@ function checkUtf16(
     if (unitAt(start + index) === 0xfffd) continue;
     const reason = `line ${lineAt(text, index)} has damaged UTF-16, or is cut off`;
     throw new ClusterError("refused", reason);
-  }
-  // Appended UTF-8 is valid UTF-16, mostly Chinese. Only the end of its last line gives it away,
-  // and a few real characters end with the same byte.
-  const lineEnds = [0x0a, 0x0d];
-  if (lineEnds.includes(bytes.at(-1) as number) && !/[\r\n]/.test(text.slice(-1))) {
-    note(
-      "warning: the file is UTF-16, but ends as if lines of UTF-8 were appended. If so, they are " +
-        `misread as a part of line ${lineAt(text, text.length)}: save all of it in UTF-8`,
-    );
   }
 }
 

@@ -81,7 +81,7 @@ export function readerOf(text: string, columns: Columns, note: (text: string) =>
   const jsonStart = text.slice(0, hasKey ? header?.end : text.length).search(/^[ \t]*\{[ \t]*"/m);
   if (jsonStart !== -1) return jsonRows(text, columns);
   if (header === null) throw new ClusterError("refused", "it has no rows");
-  if (!hasKey && text.includes("\0")) {
+  if (!hasKey && header.names.some((name) => name.includes("\0"))) {
     const reason = "it has NUL characters, so it is binary or in an encoding such as UTF-32";
     throw new ClusterError("refused", `${reason}. Save the file as CSV or JSON lines in UTF-8`);
   }

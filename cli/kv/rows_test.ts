@@ -130,6 +130,11 @@ Deno.test("kv load: another row or separator that would give a header gets a war
   for (const [text, other] of Object.entries(doubts)) {
     match(notesOf(text), new RegExp(`^warning: line 1 is taken as the header.* line ${other}`));
   }
+  match(notesOf("Sorted by,id\nid,name\n1,Ada"), /delete the keys that were stored/);
+  const notes = [];
+  const columns = { key: "id", value: "name" };
+  throws(() => readerOf("Sorted by,id\nid,name", columns, (note) => notes.push(note)), /no column/);
+  match(notes.join(), /line 2 can be read as: id, name/);
   equal(read("id,name\nid,Indonesian").length, 1);
   for (const text of ["id\t\n1", "id,v\nid,v", `id,v\n${"en,English\n".repeat(20)}id,Indonesian`]) {
     equal(notesOf(text), "");
@@ -190,6 +195,7 @@ Deno.test("kv load: a file that does not fit the flags is refused, with the caus
   for (const text of slips) {
     throws(() => read(text), /Line 2 has: ID, a.* Did you mean 'ID'/);
   }
+  throws(() => read("ID,v\n1,a\0b\n\0\0"), /Did you mean 'ID'/);
   throws(() => read(",year,amount\n0,1,2"), /amount\.$/);
   throws(() => read("id,name\n1,a", { key: "id", value: "city" }), /no column 'city'/);
   throws(() => read("id,name,name\n1,a,b"), /two columns 'name'/);
