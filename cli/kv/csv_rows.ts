@@ -73,7 +73,7 @@ function doubtBetween(header: Header, alternative: Header): string {
     : "If that is the header, remove the lines above it";
   return `warning: line ${header.line} is taken as the header, with: ${namesIn(header)}. ` +
     `But line ${alternative.line} can be read as: ${namesIn(alternative)}. ` +
-    `${advice}, and delete the keys that were stored by mistake`;
+    `${advice}, delete any keys that were stored by mistake, and then load the file again`;
 }
 
 function namesIn({ names }: Header): string {

@@ -31,8 +31,8 @@ function checkUtf16(
   if (lineEnds.includes(bytes.at(-1) as number) && !/[\r\n]/.test(text.slice(-1))) {
     note(
       "warning: the file is UTF-16, but ends as if lines of UTF-8 were appended. If so, they are " +
-        `misread as a part of line ${lineAt(text, text.length)}. Convert the original file ` +
-        "to UTF-8, and then append them again",
+        `misread as a part of line ${lineAt(text, text.length)}. Delete any garbled key, ` +
+        "convert the original file to UTF-8, and then append them again",
     );
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

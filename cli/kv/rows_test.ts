@@ -130,7 +130,7 @@ Deno.test("kv load: another row or separator that would give a header gets a war
   for (const [text, other] of Object.entries(doubts)) {
     match(notesOf(text), new RegExp(`^warning: line 1 is taken as the header.* line ${other}`));
   }
-  match(notesOf("Sorted by,id\nid,name\n1,Ada"), /delete the keys that were stored/);
+  match(notesOf("Sorted by,id\nid,name\n1,Ada"), /delete any keys .* then load/);
   const notes = [];
   const columns = { key: "id", value: "name" };
   throws(() => readerOf("Sorted by,id\nid,name", columns, (note) => notes.push(note)), /no column/);
