@@ -32,7 +32,7 @@ function checkUtf16(
     note(
       "warning: the file is UTF-16, but ends as if lines of UTF-8 were appended. If so, they are " +
         `misread as a part of line ${lineAt(text, text.length)}. Delete any garbled key, ` +
-        "convert the original file to UTF-8, and then append them again",
+        "convert the original file to UTF-8, append them again, and then load it again",
     );
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -32,7 +32,10 @@ Deno.test("kv load: lines of UTF-8 at the end of a file in UTF-16 get a warning"
     deepEqual(notesOf(bytes), []);
     for (const appended of ["2\n3\n", "22\r\n", "2\r"]) {
       const notes = notesOf(Buffer.concat([bytes, Buffer.from(appended)]));
-      match(notes.join(), /^warning: .* UTF-16, but .* line 3.* garbled key.* append them again/);
+      match(
+        notes.join(),
+        /^warning: .* UTF-16, but .* line 3.* garbled key.* append them again.* load/,
+      );
     }
     const notes = [];
     const odd = Buffer.concat([bytes, Buffer.from("22\n")]);
