@@ -199,8 +199,9 @@ export class Bench {
     if (checked === null || measured.length === 0) return;
     this.drawQueue = this.drawQueue.then(async () => {
       if (drawingNumber !== this.drawingNumber) return;
+      const styles = this.drawing.value?.styles;
       this.drawing.value = {
-        ...await this.backend.services.draw(checked.plan, measured, showsPublished, beside),
+        ...await this.backend.services.draw(checked.plan, measured, showsPublished, beside, styles),
         checked,
       };
     }).catch((error) =>

@@ -134,3 +134,28 @@ Deno.test("a kept result says that it may lack the warnings of a later figure", 
   await editor.edit((question) => ({ ...question, plots: [{ y: "served" }] }));
   assert.match((await drawn()).keptSummary, /may lack their warnings/);
 });
+
+/** Returns the colour and symbol of each entry of a plot's legend, by the entry's name. */
+const stylesOf = ({ svg }) =>
+  Object.fromEntries(
+    svg.matchAll(/<path d="([^"]+)" fill="none" stroke="(#\w+)"[^>]*><\/g><text[^>]*>([^<]+)/g)
+      .map(([, symbol, colour, name]) => [name, { colour, symbol }]),
+  );
+
+Deno.test("a series keeps its colour and symbol while others come, go and change places", async () => {
+  const { bench, set, drawn } = await opened();
+  const stylesAfter = async (...quorums) => {
+    await set("or as N/R/W", ...quorums);
+    return (await drawn()).plots.map(stylesOf);
+  };
+  const first = stylesOf((await drawn()).plots[0]);
+  const [replaced] = await stylesAfter("4/3/1", "4/4/1");
+  assert.deepEqual(replaced["4/3/1"], first["4/3/1"]);
+  assert.notEqual(replaced["4/4/1"].colour, replaced["4/3/1"].colour);
+  const all = { ...first, ...replaced };
+  assert.deepEqual(await stylesAfter("4/4/1", "4/3/1", "4/1/3"), [all, all]);
+  bench.keep();
+  const [main, , kept] = await stylesAfter("4/2/2", "4/1/3");
+  assert.deepEqual([main["4/1/3"], kept], [all["4/1/3"], all]);
+  assert.equal(new Set(Object.values({ ...main, ...kept }).map(({ colour }) => colour)).size, 4);
+});

@@ -25,6 +25,13 @@ export interface PlotSpec {
   readonly color?: string;
   /** A description of what the colours mean, if the name of the `color` column does not say it. */
   readonly colorAbout?: string;
+  /**
+   * Values of the `color` column, in the order in which they get colours and symbols, even if the
+   * plot lacks some of them. Other values follow in the order of the rows.
+   */
+  readonly styleOrder?: readonly Cell[];
+  /** The number of the colour and symbol of a plot without `color`. The default is 0. */
+  readonly style?: number;
   /** The column whose values each get their own small plot. */
   readonly facet?: string;
   /** Further columns that split each small plot of `facet` into several. */

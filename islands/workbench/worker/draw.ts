@@ -33,6 +33,7 @@ import {
   type Result,
   resultOf,
 } from "../../../lib/experiments/report/result.ts";
+import { type PageStyles, withPageStyles } from "../../../lib/experiments/report/series_styles.ts";
 import { RELEASE } from "../../../lib/simulation/scenario/release.ts";
 import { rowsToCsv } from "../../../lib/tables/csv.ts";
 import { wordOf } from "../control.ts";
@@ -100,6 +101,8 @@ export interface Drawing extends Pick<Result, "engine" | "checks"> {
   readonly tables: readonly Table[];
   readonly legend: string;
   readonly plots: readonly PlotView[];
+  /** The colours and symbols of the series, which the next drawing keeps. */
+  readonly styles: PageStyles;
   readonly isTableFirst: boolean;
   readonly hasPublished: boolean;
   readonly csv: string;
@@ -124,6 +127,7 @@ export function draw(
   measured: readonly Measured[],
   withPublished: boolean,
   beside: Kept | null,
+  styles: PageStyles = new Map(),
 ): Drawing {
   const all = measured.map((each) => prepareResult(plan, each));
   const [main, other] = all as [PreparedResult, PreparedResult?];
@@ -159,7 +163,7 @@ export function draw(
     tables: tablesOf(definition, kept?.definition, [...rows, ...published]),
     legend: [published.length > 0 && PUBLISHED_NOTE, legend, hasZeros && ZERO_NOTE].filter(Boolean)
       .join(" "),
-    plots: plotsOf(main, other, kept),
+    ...plotsOf(main, other, kept, styles),
     isTableFirst: plots[0]?.table === "distribution" && definition.points.length <= 3,
     hasPublished,
     csv: csvOf(main, kept),
@@ -223,9 +227,11 @@ function plotsOf(
   main: PreparedResult,
   other: PreparedResult | undefined,
   kept: PreparedResult | null,
-): PlotView[] {
+  earlier: PageStyles,
+): Pick<Drawing, "plots" | "styles"> {
   const { definition, result } = main;
-  const plots = definition.plots.map((spec) => ({
+  const page = withPageStyles([...definition.plots, ...kept?.definition.plots ?? []], earlier);
+  const plots = page.plots.slice(0, definition.plots.length).map((spec) => ({
     ...spec,
     pointOf: (row: Row) => pointOf(definition, row),
   }));
@@ -239,10 +245,11 @@ function plotsOf(
   const overlay = dashed &&
     { result: dashed.result, names, note: `solid: ${names[0]}, dashed: ${names[1]}` };
   const views = plotViews({ plots }, result, overlay, PLOT_WIDTH);
-  if (kept === null || fits) return views;
-  const own = kept.definition.plots
+  if (kept === null || fits) return { ...page, plots: views };
+  const own = page.plots.slice(plots.length)
     .map((spec) => ({ ...spec, name: `kept-${spec.name}`, title: `Kept: ${spec.title}` }));
-  return [...views, ...plotViews({ plots: own }, kept.result, undefined, PLOT_WIDTH)];
+  const keptViews = plotViews({ plots: own }, kept.result, undefined, PLOT_WIDTH);
+  return { ...page, plots: [...views, ...keptViews] };
 }
 
 function keptSentence(

@@ -5,7 +5,7 @@
 import { Fields } from "../../config/fields.ts";
 import type { PlotSpec, Row } from "../experiment.ts";
 import { FIGURE_NAMES, FIGURES, isFigure, onlyOperationOf } from "../figures/figures.ts";
-import { ALL_KINDS, type Kind } from "../figures/measured_run.ts";
+import { ALL_KINDS, type Kind, KINDS } from "../figures/measured_run.ts";
 import { columnNamed, combinations, labelOf, OPERATION, placeOf, type Varied } from "./varied.ts";
 
 const PLOTS_MAX = 10;
@@ -105,7 +105,7 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
       (table === "time" && isFigure(y) && FIGURES[y].overTime === "rate" ? " a second" : ""),
     xScale,
     yScale: plot.oneOf("yScale", ["linear", "log"], y === "slower" ? "log" : "linear"),
-    ...color !== undefined && { color, colorAbout: labelOf(color) },
+    ...coloursOf(color, isFigure(y) && onlyOperationOf(y) || only, varied),
     ...facet !== undefined && { facet, subfacets: rest },
     ...along !== undefined && (xScale !== "point" || mark === "line") && numbersOf(along) &&
       { along },
@@ -116,6 +116,20 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
   };
   plot.refuseOthers();
   return { ...spec, ...qualifiersOf(spec, varied) };
+}
+
+/**
+ * Returns the parts of a plot's spec that decide its colours, so that a series looks the same in
+ * every plot. A plot of puts alone looks as puts do beside gets.
+ */
+function coloursOf(
+  color: string | undefined,
+  kind: Kind | undefined,
+  varied: readonly Varied[],
+): Pick<PlotSpec, "color" | "colorAbout" | "styleOrder" | "style"> {
+  if (color === undefined) return kind && kind !== "all" ? { style: KINDS.indexOf(kind) } : {};
+  const styleOrder = varied.find(({ column }) => column === color)?.values ?? ALL_KINDS;
+  return { color, colorAbout: labelOf(color), styleOrder };
 }
 
 /** Returns the name of the table that a plot draws, such as "rows", "get" or "time-put". */

@@ -6,7 +6,8 @@
 import * as Plot from "@observablehq/plot";
 import { type PlotSpec, rounded, type Row } from "../experiment.ts";
 import { type Drawn, drawnRows, lineOf, placeIn } from "./plot_data.ts";
-import { COLOURS, type Placement } from "./plot_marks.ts";
+import type { Placement } from "./plot_marks.ts";
+import { styleAt } from "./series_styles.ts";
 
 /** The most "% served" labels in one facet. More labels would hide the lines. */
 const LABELS_MAX = 8;
@@ -74,7 +75,7 @@ export function haloMarks(
   // each line labels only its worst point.
   const isCrowded = lines.some((line) => line.length > LABELS_MAX);
   const labelled = isCrowded ? lines.map(([worst]) => worst as Row) : rows;
-  const { x, y, mark, color: fill = COLOURS[0] as string } = spec;
+  const { x, y, mark, color: fill = styleAt(spec.style).colour } = spec;
   const shared = { ...facet, x, y, fill };
   const render = placeLabelsApart(labelled.map(shiftOf), mark === "bar");
   const text = (row: Row): string => `${percent(row)} served`;

@@ -5,20 +5,8 @@
 import * as Plot from "@observablehq/plot";
 import type { PlotSpec, Row } from "../experiment.ts";
 import { distinct, facetOf, isDrawable, isUnsure, linesThrough } from "./plot_data.ts";
+import { styleAt } from "./series_styles.ts";
 
-/**
- * Mid-tones based on Okabe and Ito's palette, which people with colour blindness can distinguish.
- */
-export const COLOURS = [
-  "#0a7fc2",
-  "#d1661b",
-  "#1b9467",
-  "#b25f9b",
-  "#8a7a12",
-  "#7a6ee0",
-  "#c23b4b",
-  "#5f7d8c",
-];
 const MOMENT_LINES = 6;
 /** The most shaded spans that one facet labels. If it has more, none of them gets a label. */
 const SPANS_NAMED_MAX = 6;
@@ -47,7 +35,8 @@ export function marksOf(
 ): Plot.Markish[] {
   const { x, y, color } = spec;
   const rows = points.filter((row) => isDrawable(spec, row));
-  const stroke = color ?? COLOURS[0] as string;
+  const stroke = color ?? styleAt(spec.style).colour;
+  const symbol = color ?? styleAt(spec.style).symbol;
   const dashes = isDashed ? { strokeDasharray: "5,4", strokeOpacity: 0.85 } : {};
   switch (spec.mark) {
     case "line": {
@@ -66,7 +55,7 @@ export function marksOf(
         }),
       ];
       if (dotted.length > 0) {
-        marks.push(Plot.dot(dotted, { x, y, stroke, ...symbolOf(color), r: 3.5, ...facet }));
+        marks.push(Plot.dot(dotted, { x, y, stroke, symbol, r: 3.5, ...facet }));
       }
       return marks;
     }
@@ -76,7 +65,7 @@ export function marksOf(
           x,
           y,
           stroke,
-          ...symbolOf(color),
+          symbol,
           r: isDashed ? 8 : 4.5,
           strokeWidth: 2,
           ...(isDashed ? { strokeDasharray: "3,2" } : {}),
@@ -165,10 +154,6 @@ export function labelMarks(
     facets.length === 0 ? null : names,
     label === undefined ? null : Plot.text(rows, Plot.selectMaxY(words)),
   ];
-}
-
-function symbolOf(color: string | undefined) {
-  return color === undefined ? {} : { symbol: color };
 }
 
 /** Returns marks that draw published figures as large dashed circles. */
@@ -282,7 +267,7 @@ function isCurve(spec: PlotSpec, rows: readonly Row[]): boolean {
 }
 
 function errorBars(spec: PlotSpec, rows: readonly Row[], place: Placement): Plot.Markish[] {
-  const { x, y, mark, color = COLOURS[0] as string } = spec;
+  const { x, y, mark, color = styleAt(spec.style).colour } = spec;
   const style = {
     ...place,
     stroke: mark === "bar" ? "currentColor" : color,

@@ -7,7 +7,7 @@
  */
 import * as Plot from "@observablehq/plot";
 import { parseHTML } from "linkedom";
-import type { PlotSpec, Row } from "../experiment.ts";
+import type { Cell, PlotSpec, Row } from "../experiment.ts";
 import {
   comparableRows,
   distinct,
@@ -21,7 +21,6 @@ import { ABOVE_BARS, failedMarks, haloMarks } from "./plot_failures.ts";
 import { plotNotes } from "./plot_notes.ts";
 import { formatCount } from "../../text/format.ts";
 import {
-  COLOURS,
   dodgeOf,
   estimateMarks,
   labelMarks,
@@ -31,6 +30,7 @@ import {
   publishedMarks,
   spanMarks,
 } from "./plot_marks.ts";
+import { type Style, styleAt } from "./series_styles.ts";
 
 const WIDTH = 720;
 /**
@@ -102,6 +102,8 @@ export function plotSvg(
   const failed = results.flatMap((each) => failedMarks(spec, each));
   const dodge = dodgeOf(spec, all, band);
   const spans = result.series[spec.spans ?? ""] ?? [];
+  const styles = stylesOf(spec, all);
+  const domain = [...styles.keys()];
   const figure = Plot.plot({
     document: document as unknown as Document,
     width,
@@ -138,8 +140,8 @@ export function plotSvg(
       ...numeric(spec.yScale === "log"),
       ...extentOf(spec, all),
     },
-    color: { type: "categorical", range: COLOURS, ...domainOf(spec, all) },
-    symbol: { ...domainOf(spec, all) },
+    color: { type: "categorical", domain, range: [...styles.values()].map(({ colour }) => colour) },
+    symbol: { domain, range: [...styles.values()].map(({ symbol }) => symbol) },
     ...(isFaceted
       ? {
         ...across > 1 && { fx: { axis: null } },
@@ -173,7 +175,7 @@ export function plotSvg(
   return standalone(
     svg.outerHTML,
     spec,
-    all,
+    styles,
     note,
     plotNotes(spec, result, overlay?.result),
     width,
@@ -226,8 +228,11 @@ function numeric(isLog: boolean) {
   return isLog ? { type: "log", tickFormat: "~g", nice: true } : { type: "linear" };
 }
 
-function domainOf(spec: PlotSpec, rows: readonly Row[]) {
-  return spec.color === undefined ? {} : { domain: distinct(rows, spec.color) };
+/** Returns the style of each series that the rows have, in the order of the legend. */
+function stylesOf({ color, styleOrder = [] }: PlotSpec, rows: readonly Row[]): Map<Cell, Style> {
+  const names = color === undefined ? [] : distinct(rows, color);
+  const order = [...new Set([...styleOrder, ...names])];
+  return new Map(names.map((name) => [name, styleAt(order.indexOf(name))]));
 }
 
 /**
@@ -237,24 +242,19 @@ function domainOf(spec: PlotSpec, rows: readonly Row[]) {
 function standalone(
   svg: string,
   spec: PlotSpec,
-  rows: readonly Row[],
+  styles: ReadonlyMap<Cell, Style>,
   noteText: string,
   footnotes: readonly string[],
   width: number,
 ): string {
-  const names = spec.color === undefined ? [] : distinct(rows, spec.color);
-  const entries = names.map((name, i) => ({
-    name: `${name}`,
-    colour: COLOURS[i % COLOURS.length] as string,
-    symbol: i,
-  }));
+  const entries = Array.from(styles, ([name, style]) => ({ name: `${name}`, ...style }));
   // The legend starts with the column's name, because values such as "yes" or "4" mean nothing
   // alone.
   const label = spec.color === undefined || spec.color === "line"
     ? ""
     : `${spec.colorAbout ?? spec.color}:`;
   const lines = layOut(label, entries.map(({ name }) => name.length), width);
-  const legendHeight = names.length === 0
+  const legendHeight = entries.length === 0
     ? 0
     : 20 * (Math.max(...lines.map(({ line }) => line)) + 1) + 6;
   const height = Number(/height="(\d+)"/.exec(svg)?.[1] ?? HEIGHT);
@@ -266,10 +266,11 @@ function standalone(
   const notes = linesOf(noteText, (width - 16) / CHARACTER);
   const below = Math.max(noteY + 18 * (notes.length - 1), 18 * titles.length) - 18;
   const top = 30 + below + legendHeight;
-  const legend = entries.map(({ name, colour, symbol }, i) => {
+  const legend = entries.map(({ name, colour, path }, i) => {
     const { line, left } = lines[i] as Placed;
     const y = 44 + below + 20 * line;
-    return `<g transform="translate(${left + 6},${y - 4})">${symbolPath(symbol, colour)}</g>` +
+    const symbol = `<path d="${path}" fill="none" stroke="${colour}" stroke-width="2"/>`;
+    return `<g transform="translate(${left + 6},${y - 4})">${symbol}</g>` +
       `<text x="${left + 18}" y="${y}">${escaped(name)}</text>`;
   }).join("");
   const legendLabel = label === ""
@@ -353,24 +354,6 @@ function layOut(label: string, lengths: readonly number[], room: number): Placed
     left += width;
     return placed;
   });
-}
-
-/**
- * Returns the SVG path of a legend's symbol. The order matches that of Observable Plot's stroked
- * symbols: circle, plus, times, triangle, asterisk, square, diamond.
- */
-function symbolPath(index: number, colour: string): string {
-  const stroke = `fill="none" stroke="${colour}" stroke-width="2"`;
-  const paths = [
-    "M-4,0a4,4 0 1,0 8,0a4,4 0 1,0 -8,0",
-    "M-5,0H5M0,-5V5",
-    "M-4,-4L4,4M-4,4L4,-4",
-    "M0,-5L4.5,3.5H-4.5Z",
-    "M0,-5V5M-4.5,-2.5L4.5,2.5M-4.5,2.5L4.5,-2.5",
-    "M-4,-4H4V4H-4Z",
-    "M0,-5L5,0L0,5L-5,0Z",
-  ];
-  return `<path d="${paths[index % paths.length]}" ${stroke}/>`;
 }
 
 export function escaped(text: string): string {
