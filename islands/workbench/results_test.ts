@@ -159,3 +159,12 @@ Deno.test("a series keeps its colour and symbol while others come, go and change
   assert.deepEqual([main["4/1/3"], kept], [all["4/1/3"], all]);
   assert.equal(new Set(Object.values({ ...main, ...kept }).map(({ colour }) => colour)).size, 4);
 });
+
+Deno.test("a kept result is plotted for an operation that was chosen later", async () => {
+  const { bench, editor, set, drawn } = await opened({ ...BASE, runs: 1 });
+  bench.keep();
+  await set("Nodes", 4, 6);
+  await editor.edit((question) => ({ ...question, plots: [{ y: "p50", operation: "put" }] }));
+  const titles = (await drawn()).plots.map(({ title }) => title);
+  assert.deepEqual(titles, ["Median latency", "Kept: Median latency"]);
+});

@@ -13,6 +13,8 @@ export interface PlotSpec {
   readonly title: string;
   /** The table to draw: "rows" for the main table, or the name of a series. */
   readonly from: string;
+  /** Builds the rows to draw, if they differ from the table `from`. */
+  readonly rowsOf?: (rows: readonly Row[], series: Series) => readonly Row[];
   /**
    * The shape that is drawn for each row. `steps` draws the buckets of a histogram, each from `x`
    * to `x2`.

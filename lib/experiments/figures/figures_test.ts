@@ -285,6 +285,7 @@ Deno.test("figures: lost says where it is without puts, and if other owners have
     faults: DOWN,
     convergeWithinMs: 20_000,
     plots: [{ y: "lost" }],
+    checks: [{ figure: "lost", most: 0 }],
   });
   assert.equal(series.all[0].lost, 33.33);
   assert.match(`${warnings}`, /another owner has.*only the row of all operations/);

@@ -160,7 +160,9 @@ function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["p
 export function concernsOf({ plots, checks }: Definition): Concern[] {
   return [
     ...plots.flatMap((plot) =>
-      plottedFigures([plot]).flatMap((figure) => concernsOfFigure(figure, plot.only === "all"))
+      plottedFigures([plot]).flatMap((figure) =>
+        concernsOfFigure(figure, plot.only === "all" || plot.borrowed.includes(figure))
+      )
     ),
     ...checks.flatMap(({ figure, where }) => concernsOfFigure(figure, where[OPERATION] === "all")),
   ];

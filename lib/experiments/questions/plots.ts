@@ -4,8 +4,15 @@
  */
 import { Fields } from "../../config/fields.ts";
 import type { PlotSpec, Row } from "../experiment.ts";
-import { FIGURE_NAMES, FIGURES, isFigure, onlyOperationOf } from "../figures/figures.ts";
+import {
+  type Figure,
+  FIGURE_NAMES,
+  FIGURES,
+  isFigure,
+  onlyOperationOf,
+} from "../figures/figures.ts";
 import { ALL_KINDS, type Kind, KINDS } from "../figures/measured_run.ts";
+import { hasTooFew, TOO_FEW } from "../report/estimates.ts";
 import { columnNamed, combinations, labelOf, OPERATION, placeOf, type Varied } from "./varied.ts";
 
 const PLOTS_MAX = 10;
@@ -25,6 +32,11 @@ export interface OwnPlot extends PlotSpec {
    * each kind has its own rows.
    */
   readonly only: Kind | undefined;
+  /**
+   * The plot's figures that `only` does not have, such as `stale` against the latency of puts. They
+   * are taken from the point's row of all operations.
+   */
+  readonly borrowed: readonly Figure[];
 }
 
 /** The two possible y axes of a plot of the latency distribution. */
@@ -60,10 +72,14 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     read(field, columns.filter((each) => each !== x))
   );
   const isByKind = [plot.has("x") && x, ...named].includes(OPERATION);
+  const figures = [x, y].filter(isFigure);
   const isForAll = isFigure(y) && FIGURES[y].scope === "cluster" && !isByKind;
-  const only = plot.has(OPERATION) || isForAll
-    ? plot.oneOf(OPERATION, ALL_KINDS, "all")
+  const only = plot.has(OPERATION) || isForAll || figures.some(isLoss)
+    ? kindWith(figures, plot.oneOf(OPERATION, ALL_KINDS, "all"))
     : undefined;
+  const borrowed = only === undefined || only === "all"
+    ? []
+    : figures.filter((name) => (onlyOperationOf(name) ?? only) !== only);
 
   // Every column that the file has not assigned to an axis, a colour or a facet needs one of those
   // roles. Otherwise a line would connect unrelated rows.
@@ -91,20 +107,24 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
   // Values such as 3/1/1 and 3/2/2 have no order. They are drawn as dots, because a line would
   // suggest values between them.
   const hasOrder = table !== "rows" || numbersOf(along) !== undefined;
+  const yScale = plot.oneOf("yScale", ["linear", "log"], y === "slower" ? "log" : "linear");
+  // A bar begins at 0, which a logarithmic axis lacks.
+  const needsDots = mark === "bar" ? yScale === "log" : !hasOrder;
   const spec: OwnPlot = {
     name,
     title: plot.text("title", /^.{1,100}$/s, "a text of at most 100 characters", Y_AXES[y].title),
     table,
     only,
+    borrowed,
     from: seriesNameOf(table, only),
-    mark: mark === "line" && !hasOrder ? "dot" : mark,
+    mark: needsDots ? "dot" : mark,
     x: table === "distribution" ? "ms" : x,
     y,
     xLabel: xLabelOf(table, x),
     yLabel: Y_AXES[y].label +
       (table === "time" && isFigure(y) && FIGURES[y].overTime === "rate" ? " a second" : ""),
     xScale,
-    yScale: plot.oneOf("yScale", ["linear", "log"], y === "slower" ? "log" : "linear"),
+    yScale,
     ...coloursOf(color, isFigure(y) && onlyOperationOf(y) || only, varied),
     ...facet !== undefined && { facet, subfacets: rest },
     ...along !== undefined && (xScale !== "point" || mark === "line") && numbersOf(along) &&
@@ -115,7 +135,48 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     estimates: true,
   };
   plot.refuseOthers();
-  return { ...spec, ...qualifiersOf(spec, varied) };
+  return { ...spec, ...qualifiersOf(spec, varied), ...rowsOfKind(spec, settings) };
+}
+
+const isLoss = (name: Figure): boolean => FIGURES[name].kind === "loss";
+
+/**
+ * Returns the kind of operation whose rows have the figures. That is `wanted` only if a figure
+ * differs between the kinds. A loss includes the puts of a preload, so it may have a value although
+ * no put was measured, and then only the row of all operations has it.
+ */
+function kindWith(figures: readonly Figure[], wanted: Kind): Kind {
+  const scopes = figures.map((name) => FIGURES[name].scope);
+  if (wanted === "all" || scopes.length === 0 || scopes.includes("each")) return wanted;
+  return scopes.includes("get") && !figures.some(isLoss) ? "get" : "all";
+}
+
+/**
+ * Selects the rows of one kind of operation from the main table. Every result has that table, even
+ * one that was run for other plots.
+ */
+function rowsOfKind(
+  { table, only, borrowed }: OwnPlot,
+  settings: readonly string[],
+): Pick<PlotSpec, "rowsOf"> {
+  if (table !== "rows" || only === undefined || only === "all") return {};
+  return {
+    rowsOf: (rows, { all = [] }) =>
+      rows.filter(({ operation }) => operation === only).map((row) => {
+        const total = all.find((each) => settings.every((name) => each[name] === row[name])) ?? {};
+        return borrowed.reduce((own, figure) => withFigure(own, figure, total), row);
+      }),
+  };
+}
+
+/** Returns `row` with the value, the interval and the mark † that `figure` has in `source`. */
+function withFigure(row: Row, figure: Figure, source: Row): Row {
+  const columns = [figure, `${figure}Low`, `${figure}High`].filter((name) => name in source);
+  return {
+    ...row,
+    ...Object.fromEntries(columns.map((name) => [name, source[name] ?? null])),
+    ...hasTooFew(source, figure) && { [TOO_FEW]: `${row[TOO_FEW] ?? ""} ${figure}`.trim() },
+  };
 }
 
 /**
@@ -154,11 +215,12 @@ function qualifiersOf(
   const figures = [x, y].filter(isFigure);
   const kinds = figures.flatMap((name) => onlyOperationOf(name) ?? []);
   const applies = ({ operation }: Row): boolean =>
-    operation === "all" || kinds.every((kind) => kind === operation);
+    only !== undefined || kinds.every((kind) => kind === operation);
   const served: PlotSpec["served"] = (rows, series) => {
     if (table === "time") return series[from]?.filter(applies) ?? [];
     if (only === "all") return series.all ?? [];
-    return rows.filter((row) => applies(row) && (only === undefined || row.operation === only));
+    if (only === undefined) return rows.filter(applies);
+    return rows.filter(({ operation }) => [only, ...kinds].some((kind) => kind === operation));
   };
   const coversOnlySuccesses = table === "distribution" ||
     figures.some((name) => FIGURES[name].isOfSuccesses);

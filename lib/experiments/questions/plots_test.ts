@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
-import { FIGURES } from "../figures/figures.ts";
+import { FIGURES, figuresWhere } from "../figures/figures.ts";
 import { ask } from "../../../tests/support/own_results.ts";
 import { differencesOf } from "../report/differences.ts";
 import { drawnRows, facetOf } from "../report/plot_data.ts";
 import { plotSvg } from "../report/plot_svg.ts";
+import { readDefinition } from "./definition.ts";
+import { answerSentence } from "./summary.ts";
 
 const workload = { rate: 100, operations: 150, acts: { get: 1 } };
 
@@ -87,4 +89,68 @@ Deno.test("own plots: over time, any sum is given for a second", async () => {
   } finally {
     FIGURES.hints = hints;
   }
+});
+
+/** Returns the values of `columns` in each row that a plot draws. */
+const valuesIn = (spec, result, ...columns) =>
+  drawnRows(spec, result).map((row) => columns.map((column) => row[column]));
+
+Deno.test("own plots: a loss is plotted where only the preload has puts", async () => {
+  const others = [{}, { x: "operation" }, { x: "throughput" }, { x: "stale" }, {
+    operation: "put",
+  }];
+  const losses = figuresWhere(({ kind }) => kind === "loss");
+  for (const y of losses) {
+    const result = await ask({
+      runs: 1,
+      workload: { ...workload, keys: 10, preload: true },
+      vary: { "workload.acts.put-with-context": [0, 1] },
+      plots: [...others.map((other) => ({ y, ...other })), { x: "p50", y, operation: "get" }],
+    });
+    for (const spec of result.plots) assert.deepEqual(valuesIn(spec, result, y), [[0], [0]]);
+    assert.deepEqual(result.warnings ?? [], []);
+  }
+});
+
+Deno.test("own plots: a figure of one operation is plotted against that of another", async () => {
+  const file = {
+    question: "?",
+    runs: 2,
+    workload: { operations: 200, rate: 2_000, keys: 2 },
+    vary: { quorums: ["3/1/1", "3/2/2"] },
+    plots: [{ x: "p50", y: "stale", operation: "put" }, { x: "lost", y: "p50", operation: "get" }],
+  };
+  const result = await ask(file);
+  const { get: gets, put: puts } = Object.groupBy(result.rows, ({ operation }) => operation);
+  assert.ok(gets[0].stale > 0);
+  assert.deepEqual(
+    valuesIn(result.plots[0], result, "p50", "stale", "staleHigh"),
+    gets.map(({ stale, staleHigh }, i) => [puts[i].p50, stale, staleHigh]),
+  );
+  assert.deepEqual(
+    valuesIn(result.plots[1], result, "lost", "p50"),
+    gets.map(({ p50 }) => [0, p50]),
+  );
+  assert.match(answerSentence(readDefinition(file), result), /^Stale reads: from 0%/);
+
+  const marked = (rows, tooFew) => rows.map((row) => ({ ...row, tooFew }));
+  const series = { all: marked(result.series.all, "mean stale") };
+  const unsure = { ...result, rows: marked(result.rows, "p50"), series };
+  assert.deepEqual(valuesIn(result.plots[0], unsure, "tooFew")[0], ["p50 stale"]);
+});
+
+Deno.test("own plots: a figure of the cluster is plotted without any request", async () => {
+  const result = await ask({
+    runs: 1,
+    workload: { operations: 0, keys: 10, preload: true },
+    plots: [{ y: "messages" }, { y: "lost" }],
+  });
+  for (const spec of result.plots) assert.equal(drawnRows(spec, result).length, 1);
+});
+
+Deno.test("own plots: a logarithmic axis shows the values that bars were asked for", async () => {
+  const plots = [{ y: "p50", mark: "bar", yScale: "log" }];
+  const result = await ask({ runs: 1, workload, vary: { nodes: [3, 4] }, plots });
+  const svg = plotSvg({ ...result.plots[0], pointOf: () => 0 }, result);
+  assert.equal(svg.match(/data-point/g)?.length, 2);
 });

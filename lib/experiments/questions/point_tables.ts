@@ -77,7 +77,9 @@ export class PointTables {
   }
 
   private table(table: OwnPlot["table"], only: Kind | undefined): Row[] {
-    const used = (only ? [only] : KINDS).filter((kind) => this.pools[kind].value("operations") > 0);
+    // The figures of the cluster have values even if no request was measured.
+    const used = (only ? [only] : KINDS)
+      .filter((kind) => kind === "all" || this.pools[kind].value("operations") > 0);
     return used.flatMap((operation) =>
       this.rowsOf(table, operation).map((row) => ({ ...this.point, operation, ...row }))
     );

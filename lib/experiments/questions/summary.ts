@@ -40,8 +40,8 @@ export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measure
     ...series.all ?? [],
   ]
     .filter(({ operation }) =>
-      (ofKinds.length > 0 ? ofKinds : plots).some(({ only }) =>
-        only === operation || (only === undefined && operation !== "all")
+      (ofKinds.length > 0 ? ofKinds : plots).some(({ only, borrowed }) =>
+        only === operation || (operation === "all" ? borrowed.length > 0 : only === undefined)
       )
     );
 }

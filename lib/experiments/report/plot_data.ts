@@ -44,8 +44,8 @@ export function comparableRows(spec: PlotSpec, { reference, parameters = {} }: D
  * missing.
  */
 export function pointRows(spec: PlotSpec, { rows, series }: Drawn): readonly Row[] {
-  const { from, x, y, along, applies } = spec;
-  const own = (from === "rows" ? rows : series[from] ?? [])
+  const { from, x, y, along, applies, rowsOf } = spec;
+  const own = (rowsOf?.(rows, series) ?? (from === "rows" ? rows : series[from] ?? []))
     .filter((row) => x in row && y in row && (hasValues(spec, row) || (applies?.(row) ?? true)));
   return along === undefined ? own : sortedBy(own, along);
 }
