@@ -112,17 +112,18 @@ export class ScenarioClients {
       dueUs += drawing.thinkUs(client, dueUs);
       if (dueUs === Infinity) break;
       await this.until(dueUs, signal);
-      if (this.over || !this.hasRoomFor(1)) break;
+      // A timer may fire a little early, and a turn at the very end of a timed load is not taken.
+      if (this.over || !this.hasRoomFor(1, Math.max(dueUs, nowUs()))) break;
       const done = this.carryOut(client, drawing.draw(world, client, nowUs(), this.hasRoomFor(2)));
-      if (!this.drawing.hasRoomFor(1, this.history)) this.allBegun.abort();
+      if (!this.drawing.hasRoomFor(1, this.history, nowUs())) this.allBegun.abort();
       if (drawing.isOpenLoop) begun.push(done);
       else await done;
     }
     await Promise.all(begun);
   }
 
-  private hasRoomFor(operations: number): boolean {
-    return this.drawing.hasRoomFor(this.putsToCome + operations, this.history);
+  private hasRoomFor(operations: number, atUs: number = this.options.nowUs()): boolean {
+    return this.drawing.hasRoomFor(this.putsToCome + operations, this.history, atUs);
   }
 
   private async carryOut(client: number, planned: PlannedOperation): Promise<void> {

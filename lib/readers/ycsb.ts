@@ -3,13 +3,14 @@
  * defaults of YCSB's CoreWorkload.
  */
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
+import { DURATION_MS_MAX } from "../faults/faults.ts";
 import { formatShare, listed, plural } from "../text/format.ts";
 import { firstPart } from "../tables/first_part.ts";
 import { LineError } from "../tables/measurements.ts";
 import { plainText } from "../tables/table.ts";
 import { type FileFields, leftOut } from "./file_fields.ts";
 import { INSERT_ROOM, INSERT_ROOM_MAX } from "../random/ycsb_keys.ts";
-import { VALUE_BYTES_MIN } from "../simulation/workload/workload_plan.ts";
+import { OPERATIONS_MAX, VALUE_BYTES_MIN } from "../simulation/workload/workload_plan.ts";
 
 const CORE_PROPERTY = /^((record|operation)count|(read|update|insert|scan)proportion)$/;
 const PATTERNS: ReadonlyMap<string, string> = new Map([
@@ -100,10 +101,9 @@ export function readYcsb(text: string): FileFields {
     file.refuse("workload", "site.ycsb.workloads.CoreWorkload, as in YCSB's workloads A to F");
   }
   const keys = file.count("recordcount");
-  const count = file.count("operationcount");
   const mix = mixOf(file);
   const { acts, inserts, scans, scale, shares } = mix;
-  const operations = count && Math.max(1, Math.round(count * scale));
+  const { count, operations, forMs, isCapped, length } = lengthOf(file, scale);
   const fieldCount = file.count("fieldcount", 10);
   const bytes = fieldCount * file.count("fieldlength", 100);
   const valueBytes = Math.min(Math.max(bytes, VALUE_BYTES_MIN), VALUE_BYTES_MAX);
@@ -115,7 +115,7 @@ export function readYcsb(text: string): FileFields {
   const readsPart = !file.flag("readallfields", true) && fieldCount > 1;
   const writesPart = !file.flag("writeallfields", false) && fieldCount > 1 && mix.overwrites;
   const fields = {
-    ...aboveZero({ keys, operations, valueBytes, inserts, clients, rate }),
+    ...aboveZero({ keys, operations, forMs, valueBytes, inserts, clients, rate }),
     acts,
     ...pattern,
     coreWorkload: true,
@@ -130,11 +130,12 @@ export function readYcsb(text: string): FileFields {
     rate > 0 && `the target gives a rate of ${Number(rate.toPrecision(6))} a second`,
     "hotKeys" in pattern && `the hot set has ${plural(Number(pattern.hotKeys), "key")}`,
     "skew" in pattern && `the skew is ${pattern.skew}, although YCSB itself always uses 0.99`,
+    isCapped && `a run has at most ${plural(OPERATIONS_MAX, "operation")}`,
     clients === 0 && "the scenario sets the number of clients, where YCSB would have one thread",
     file.defaults.length > 0 && `YCSB's defaults give ${listed(file.defaults)}`,
   ];
   const about = [
-    `Read a YCSB workload of ${count ? plural(operations, "operation") : "no set length"}`,
+    `Read a YCSB workload of ${length}`,
     `on ${keys ? plural(keys, "key") : "the scenario's keys"} (${pattern.pattern}): ${shares}.`,
     `${assumed.filter(Boolean).join("; ")}.`,
     leftOut([
@@ -149,6 +150,45 @@ export function readYcsb(text: string): FileFields {
     ]),
   ];
   return { about: about.join(" "), fields };
+}
+
+interface Length {
+  /** The number of YCSB's operations, or 0 if the file sets none. */
+  readonly count: number;
+  /** The scenario's `operations` and `forMs`, each 0 if the file does not set it. */
+  readonly operations: number;
+  readonly forMs: number;
+  /** True if a timed load allows more operations than a run can have. */
+  readonly isCapped: boolean;
+  readonly length: string;
+}
+
+/**
+ * Returns the limits of the load, which ends at the first of them. A file that is meant to run for
+ * a time has an `operationcount` of 0, or a huge one.
+ */
+function lengthOf(file: Properties, scale: number): Length {
+  const count = file.count("operationcount");
+  const operations = count && Math.max(1, Math.round(count * scale));
+  const seconds = /^-\d+$/.test(file.text("maxexecutiontime", ""))
+    ? 0
+    : file.count("maxexecutiontime");
+  const forMs = Math.min(1_000 * seconds, DURATION_MS_MAX);
+  const counted = count > 0 && plural(operations, "operation");
+  const timed = forMs > 0 && plural(forMs / 1_000, "second");
+  const length = counted && timed
+    ? `${counted} or ${timed}, whichever ends first,`
+    : counted || timed || "no set length";
+  const isCapped = forMs > 0 && (count === 0 || operations > OPERATIONS_MAX);
+  return isCapped
+    ? {
+      count: count && OPERATIONS_MAX / scale,
+      operations: OPERATIONS_MAX,
+      forMs,
+      isCapped,
+      length,
+    }
+    : { count, operations, forMs, isCapped, length };
 }
 
 /**
@@ -172,7 +212,7 @@ function rounded(value: number): number {
  */
 function insertRoomOf(mix: Mix, count: number, operations: number): number {
   const { insertWeight, totalWeight, scale } = mix;
-  if (count === 0) return rounded(INSERT_ROOM * totalWeight);
+  if (operations === 0) return rounded(INSERT_ROOM * totalWeight);
   const expected = operations / scale * insertWeight / totalWeight;
   return rounded(Math.floor(count * insertWeight * INSERT_ROOM) / expected);
 }

@@ -28,6 +28,9 @@ Deno.test("YCSB: Java's syntax, and each optional field", () => {
     ["target=50\nscanproportion=3", "rate", 12.5],
     ["recordcount=9000000000", "keys", 9e9],
     ["operationcount=0", "operations", undefined],
+    ["maxexecutiontime=30", "forMs", 30_000],
+    ["maxexecutiontime=0", "forMs", undefined],
+    ["maxexecutiontime=-1", "forMs", undefined],
     ["fieldcount=1\nfieldlength=2", "valueBytes", 8],
     ["insertproportion=0.05", "inserts", 0.5],
     ["readmodifywriteproportion=1", "operations", 600],
@@ -48,7 +51,9 @@ Deno.test("YCSB: each behaviour that a run does not follow is named", () => {
     ["target=5", /Left out: YCSB's even pace/],
     ["readmodifywriteproportion=1", /Nothing was left out/],
     ["requestdistribution=zipfian\ninsertproportion=900", /Left out: a part of the zipfian/],
-    ["insertstart=5\nmaxexecutiontime=9", /Left out: .*insertstart and maxexecutiontime/],
+    ["insertstart=5\ntable=t", /Left out: .*insertstart and table/],
+    ["maxexecutiontime=9", /400 operations or 9 seconds, whichever.*Nothing was left out/],
+    ["maxexecutiontime=9\noperationcount=0", /of 9 seconds on.*at most 10,000,000 operations/],
   ];
   for (const [text, about] of cases) assert.match(read("writeallfields=true", text).about, about);
 });

@@ -230,20 +230,23 @@ export class RunDriver implements Driver {
 
   private arrive(world: World, client: number): void {
     const { clients, history } = this;
-    if (this.hasRoomFor(1)) {
+    if (this.hasRoomFor(1, world)) {
       this.startOperation(
         world,
         client,
-        clients.draw(world, client, world.now, this.hasRoomFor(2)),
+        clients.draw(world, client, world.now, this.hasRoomFor(2, world)),
       );
     } else clients.skip();
     // The open loop ignores the room reserved for the puts of updates, as it is freed if their gets
     // fail.
-    if (clients.isOpenLoop && clients.hasRoomFor(1, history)) this.think(world, client, world.now);
+    if (clients.isOpenLoop && clients.hasRoomFor(1, history, world.now)) {
+      this.think(world, client, world.now);
+    }
+    this.endSafetyWhenIdle(world);
   }
 
-  private hasRoomFor(operations: number): boolean {
-    return this.clients.hasRoomFor(this.putsToCome + operations, this.history);
+  private hasRoomFor(operations: number, { now }: World): boolean {
+    return this.clients.hasRoomFor(this.putsToCome + operations, this.history, now);
   }
 
   requested(world: World, index: number): void {
@@ -344,11 +347,11 @@ export class RunDriver implements Driver {
       return;
     }
     const readBack = this.phase === "safety" ? this.clients.readBack(world, operation) : null;
-    if (readBack !== null && this.hasRoomFor(1)) {
+    if (readBack !== null && this.hasRoomFor(1, world)) {
       return this.startOperation(world, client, readBack);
     }
     const hasWaited = this.scenario.workload.kind === "mix" && !this.clients.isOpenLoop;
-    if (hasWaited && this.phase === "safety" && this.hasRoomFor(1)) {
+    if (hasWaited && this.phase === "safety" && this.hasRoomFor(1, world)) {
       this.think(world, client, this.clients.readyAfter(operation, this.history));
     }
     this.endSafetyWhenIdle(world);
@@ -359,7 +362,7 @@ export class RunDriver implements Driver {
   private endSafetyWhenIdle(world: World): void {
     const isOver = this.pending.size === 0 && this.scriptLeft === 0;
     if (this.phase !== "safety" || !isOver || !this.scenario.endWhenIdle) return;
-    if (this.scenario.workload.kind === "script" || !this.hasRoomFor(1)) this.heal(world);
+    if (this.scenario.workload.kind === "script" || !this.hasRoomFor(1, world)) this.heal(world);
   }
 
   private heal(world: World): void {

@@ -3,6 +3,7 @@
  * 400 runs of YCSB's CoreWorkload.
  */
 import assert from "node:assert/strict";
+import { setTimeout as delay } from "node:timers/promises";
 import { ScenarioClients } from "../../cluster/scenario/clients.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { readYcsb } from "../../lib/readers/ycsb.ts";
@@ -139,4 +140,56 @@ Deno.test("YCSB: a read-modify-write writes although its read has failed, also a
     const script = withScript(scenario, operationsOf(Run.start(scenario)));
     assert.deepEqual([puts(scenario).length, puts(script).length], [30, 30]);
   }
+});
+
+const TIMED = "zipfian recordcount=20 maxexecutiontime=2 threadcount=2 ";
+
+Deno.test("YCSB: the load ends at maxexecutiontime or operationcount, whichever comes first", () => {
+  // Each client of the closed loop makes 50 requests a second. The last two numbers are the
+  // expected operations and seconds.
+  const cases = [
+    ["operationcount=0 target=600", {}, 1_200, 2],
+    ["operationcount=2000000000 target=600", { inserts: 0 }, 1_200, 2],
+    ["operationcount=600 target=600", {}, 600, 1],
+    ["operationcount=0", { startMs: 5_000, warmUpMs: 1_000 }, 200, 2],
+    ["operationcount=100", {}, 100, 1],
+    ["operationcount=100 maxexecutiontime=999999", {}, 100, 1],
+    ["operationcount=0 maxexecutiontime=7200 target=0.1", {}, 720, 7_200],
+  ];
+  for (const [rest, own, operations, seconds] of cases) {
+    const run = Run.start({
+      ...scenarioOf(TIMED + rest, own),
+      network: parseScenario({ network: { latency: "0", clients: "10" } }).network,
+      disk: { load: "0", store: "0" },
+    });
+    run.finish();
+    const { history, healedAt } = run.driver;
+    const found = [history.measured, (healedAt - history.measuredFrom) / 1e6];
+    const isNear = [operations, seconds].every((each, i) => Math.abs(found[i] / each - 1) < 0.12);
+    assert.ok(isNear, `${rest}: ${found}`);
+  }
+});
+
+Deno.test("YCSB: a timed load ends although dead nodes refuse in no time", () => {
+  const faults = [{ kind: "crash", node: "n1", atMs: 0, downMs: 60_000 }];
+  const { workload } = scenarioOf(TIMED + "operationcount=0", { preload: false });
+  const run = Run.start(parseScenario({ nodes: 1, config: { n: 1 }, faults, workload }));
+  while (run.driver.history.measured <= 4_000 && run.driver.phase === "safety") run.step();
+  assert.deepEqual([run.driver.history.measured, run.driver.healedAt], [4_000, 2e6]);
+});
+
+Deno.test("YCSB: the clients of real nodes stop at maxexecutiontime", async () => {
+  const runs = ["target=2000", "target=0"].map(async (target) => {
+    const clients = new ScenarioClients({
+      scenario: scenarioOf(`${TIMED}operationcount=0 maxexecutiontime=1 ${target}`),
+      world: {},
+      sender: { send: () => delay(50, { kind: "refused" }) },
+      nowUs: () => Math.round(1_000 * performance.now()),
+    });
+    await clients.run(new AbortController().signal);
+    const { operations, measuredFrom } = clients.history;
+    const seconds = (operations.at(-1).startedAt - measuredFrom) / 1e6;
+    assert.ok(seconds > 0.7 && seconds < 1.1, `${target}: ${seconds}`);
+  });
+  await Promise.all(runs);
 });

@@ -45,7 +45,8 @@ export type Extent = "load" | "losses" | "all";
 export function shareDone({ workload, durationMs }: Scenario, history: History): number {
   const total = workload.kind === "mix" ? workload.operations : workload.operations.length;
   const nowMs = (history.operations.at(-1)?.startedAt ?? 0) / 1_000;
-  return Math.min(1, Math.max(history.measured / total, nowMs / durationMs) || 0);
+  const timed = "forMs" in workload ? (nowMs - history.measuredFrom / 1_000) / workload.forMs : 0;
+  return Math.min(1, Math.max(history.measured / total, nowMs / durationMs, timed) || 0);
 }
 
 /**

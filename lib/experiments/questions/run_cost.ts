@@ -237,7 +237,8 @@ export function loadOf(scenario: Scenario): Load {
   if (trace !== undefined) apartMs = traceMs(trace) / operationsIn(trace);
   if (rate !== undefined) apartMs = 1_000 / rate;
   apartMs = Math.max(apartMs, 0.001);
-  const busyMs = Math.min(durationMs, warmUpMs + workload.operations * apartMs);
+  const measuredMs = Math.min(workload.forMs ?? Infinity, workload.operations * apartMs);
+  const busyMs = Math.min(durationMs, warmUpMs + measuredMs);
   const preloaded = preload ? keysOf(workload) : 0;
   const preloadMs = preloaded / PRELOADS_AT_ONCE * requestMs(scenario);
   const beginMs = Math.max(startMs, preloadMs);

@@ -203,7 +203,8 @@ export function formatScenario({ format, version, ...run }: Scenario): string {
 }
 
 export function usualDurationMs(workload: WorkloadPlan): number {
-  return "trace" in workload ? DURATION_MS_MAX : 3_600_000;
+  if ("trace" in workload) return DURATION_MS_MAX;
+  return Math.min(DURATION_MS_MAX, 3_600_000 + ("forMs" in workload ? workload.forMs : 0));
 }
 
 function readVersion(fields: Fields): void {

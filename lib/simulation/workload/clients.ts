@@ -100,10 +100,10 @@ export class Clients {
     return atUs;
   }
 
-  /** True if the mixed workload has at least this many operations left. */
-  hasRoomFor(operations: number, history: History): boolean {
-    const { isExhausted, workload } = this.mix;
-    return !isExhausted && history.measured + operations <= workload.operations;
+  /** True if the mixed workload has time and at least this many operations left. */
+  hasRoomFor(operations: number, history: History, nowUs: number): boolean {
+    const { isExhausted, endUs, workload } = this.mix;
+    return !isExhausted && nowUs < endUs && history.measured + operations <= workload.operations;
   }
 
   /**
@@ -215,18 +215,20 @@ export class Clients {
 
   /**
    * Returns the time at which a closed-loop client continues after this operation. That is normally
-   * its end. But a dead node can refuse again and again without time passing. A warm-up would then
-   * never end, and one unlucky moment of recurring faults could use up the load. In those cases the
-   * client waits 1 ms.
+   * its end. But a dead node can refuse again and again without time passing. A warm-up or a
+   * timed load would then never end, and one unlucky moment of recurring faults could use up
+   * the load. In those cases the client waits 1 ms.
    */
   readyAfter({ startedAt, endedAt, outcome }: Operation, history: History): number {
     const needsTime = endedAt < history.measuredFrom ||
-      (outcome !== "ok" && this.recurrences.length > 0);
+      (outcome !== "ok" && (this.recurrences.length > 0 || "forMs" in this.scenario.workload));
     return endedAt + (needsTime && startedAt === endedAt ? US_PER_MS : 0);
   }
 
+  /** Returns the client's next pause. No pause lasts beyond the end of a timed load. */
   thinkUs(index: number, nowUs: number): number {
-    return this.mix.pauseUs(this.client(index).random, nowUs);
+    const pauseUs = this.mix.pauseUs(this.client(index).random, nowUs);
+    return Math.min(pauseUs, Math.max(0, this.mix.endUs - nowUs));
   }
 
   /**

@@ -30,6 +30,8 @@ export class Demand {
   private rowsAwaited = 0;
   private rowsSent = 0;
   private beganUs = 0;
+  /** The time from which no operation begins. It is finite once a load with `forMs` has begun. */
+  endUs = Infinity;
 
   constructor(readonly workload: MixedWorkload) {
     const { think, rate, clients, curve, trace } = workload;
@@ -67,7 +69,9 @@ export class Demand {
    * `startMs` if it is later.
    */
   begin(nowUs: number): number {
-    this.beganUs = Math.max(nowUs, usOf(this.workload.startMs ?? 0));
+    const { startMs = 0, warmUpMs = 0, forMs = Infinity } = this.workload;
+    this.beganUs = Math.max(nowUs, usOf(startMs));
+    this.endUs = this.beganUs + usOf(warmUpMs) + usOf(forMs);
     return this.beganUs;
   }
 

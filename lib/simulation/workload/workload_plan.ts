@@ -93,6 +93,8 @@ export interface MixedWorkload extends ClientSettings, KeyPlan {
   readonly startMs?: number;
   /** The length of the warm-up: the first part of the load, which is not measured. */
   readonly warmUpMs?: number;
+  /** The time after the warm-up at which the load ends, unless `operations` ends it sooner. */
+  readonly forMs?: number;
   /**
    * The operations a second of all clients together; with a `curve`, at its peak. They start at
    * random times, however slow the answers are.
@@ -282,6 +284,7 @@ function readMix(fields: Fields, config: ClusterConfig) {
     ...fields.boolean("preload", false) && { preload: true as const },
     ...fields.has("startMs") && { startMs: fields.number("startMs", 0, DURATION_MS_MAX) },
     ...fields.has("warmUpMs") && { warmUpMs: fields.number("warmUpMs", 0, DURATION_MS_MAX) },
+    ...fields.has("forMs") && { forMs: fields.number("forMs", 1, DURATION_MS_MAX) },
     think: fields.latency("think", "0"),
     ...readOpenLoop(fields),
     ...readCurve(fields),
