@@ -6,12 +6,16 @@ import {
   type Column,
   columnsOf,
   isNumeric,
+  lineOf,
+  listOf,
   metricsOf,
   named,
   numbersOf,
   seriesBy,
   type Subject,
 } from "../tables/columns.ts";
+import { LineError } from "../tables/measurements.ts";
+import { summaryColumns } from "../tables/summaries.ts";
 import type { Table } from "../tables/table.ts";
 import { hasClock, hasDate, isTime } from "./curve_times.ts";
 
@@ -122,6 +126,22 @@ function seriesOf(table: Table, others: readonly Column[], times: readonly Colum
 }
 
 /**
+ * Returns a warning if a wide table has no column that is clearly the time, because its rows may
+ * then be the results of different settings. Throws {@link LineError} if they are labelled
+ * summaries.
+ */
+function doubtsAboutTimes(table: Table, columns: Column[], times: readonly Column[]): string[] {
+  const isTimed = times.some((column) => namesTime(column) || !isNumeric(column));
+  if (isTimed || table.head === null || columns.length < 3) return [];
+  const signs = summaryColumns(columns);
+  if (signs.length > 0 && !columns.every(isNumeric)) {
+    const why = `no column holds times, and each row is a summary (${listOf(signs)})`;
+    throw new LineError(lineOf(table), `${why}. ${LOADS.advice}`);
+  }
+  return ["Warning: no column is headed as the time, so check that the rows follow each other."];
+}
+
+/**
  * Returns the columns of times and the column of loads, with notes for the user. `asked` is the
  * column that the user has named. Throws {@link LineError} if the choice is unclear.
  */
@@ -131,10 +151,11 @@ export function curveColumns(table: Table, asked: string | undefined) {
   const wanted = askedColumn(columns, asked);
   const times = all.length < 2 ? [] : timeColumns(columns, wanted);
   const others = all.filter((column) => !times.includes(column));
+  const doubts = asked === undefined ? doubtsAboutTimes(table, columns, times) : [];
   const series = metricsOf(table, LOADS, asked) ?? seriesOf(table, others, times);
   const isLong = series !== undefined && (!wanted || wanted.index === series[0]?.index);
   const { column, notes } = chooseColumn(table, isLong ? series : others, LOADS, asked);
   const isClock = times.length === 0 && namesTime(column) && !namesLoad(column);
   const warning = `Warning: column ${column.head} seems to hold times, not loads.`;
-  return { times, column, notes: isClock ? [...notes, warning] : notes };
+  return { times, column, notes: [...notes, ...isClock ? [warning] : doubts] };
 }

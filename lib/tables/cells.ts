@@ -132,7 +132,7 @@ export function headOf(given: string): Head {
     // as seconds.
     .replace(/(Âµ|Î¼|æ|\uFFFD|\?)s\b/g, "µs")
     .replace(/['’]s\b|\bus[-_ ]?(east|west|central)/gi, "")
-    .replace(/([a-z]{2})([A-Z])/g, "$1 $2")
+    .replace(/([a-z]{2}|\d(?=[A-Z][a-z]))([A-Z])/g, "$1 $2")
     .match(/[\p{L}\d]+/gu) ?? [];
   const unitAt = (word: string, i: number) => {
     const unit = timeUnitNamed(word);

@@ -102,6 +102,30 @@ const PING_SIGNS: readonly RegExp[] = [
 
 /** The known formats. The first one that fits a text is used. */
 const FORMATS: readonly Format[] = [
+  {
+    name: "dynamo load",
+    signature: /\boperation\W+attempted\W+ok\W+failed\W+indeterminate\W+opsPerSecond\b/i,
+    read: readers.loadFigures,
+    advice: "It has no percentiles, as no request succeeded",
+    unit: "ms",
+    latencies: ["get"],
+    writes: ["put"],
+  },
+  {
+    name: "dynamo experiment",
+    signature: /\bseed\W+key\W+endedUs\W+tookMs\b/i,
+    advice: "It has only the slowest request of each run",
+  },
+  {
+    name: "dynamo experiment",
+    signature: /\bms\W+within\W+slower\b/i,
+    advice: "Its rows are points of curves: copy percentiles into rows such as p50,2ms and p99,9ms",
+  },
+  {
+    name: "the course",
+    signature: /\b(student\W+task\W+result\W+detail|lesson\W+answer\W+right\W+at\W+hints)\b/i,
+    advice: "It has students' results, not measurements",
+  },
   { ...K6, signature: /^(?=.*metric.?name)(?=.*timestamp).*metric.?value/im, read: readTable },
   {
     ...K6,

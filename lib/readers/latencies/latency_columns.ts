@@ -21,17 +21,17 @@ import {
   listOf,
   metricsOf,
   named,
+  nameOf,
   numbersOf,
   seriesBy,
   type Subject,
 } from "../../tables/columns.ts";
 import { LineError } from "../../tables/measurements.ts";
 import { shareOf, spansTail } from "../../tables/percentiles.ts";
+import { isStatistic, summaryColumns } from "../../tables/summaries.ts";
 import type { Table } from "../../tables/table.ts";
 import type { Format } from "./formats.ts";
 
-const STATISTIC =
-  /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|std ?(dev)?|stdev|sum|t?p ?\d\d+|\d+th|percentile|quantile)\b/;
 const COUNT = /\b(count|frequency|freq|occurrences|buckets?|le)\b/;
 const AMOUNT =
   /^((n|num|total) )?(n|total|requests|reqs|ops|hits|calls|samples|anzahl|percent|share|fraction|cumulative|cdf)$/;
@@ -39,12 +39,10 @@ const NO_TIME =
   /(\/|per )s(ec(ond)?)?\b|\b([rqt]ps|iops|throughput|rate|requests|hits|calls|bytes|size|status|code)\b/i;
 const OTHER =
   /\b(time ?stamp|ts|date|epoch|start|end|id|index|n|no|nr|seq|row|port|req|ops|per|errors?|threads|users)\b/;
-const SETTING = /\b(timeout|deadline|limit|threshold|ttl|interval)\b/;
+const SETTING = /\b(timeout|deadline|limit|threshold|ttl|interval|day)\b/;
 /** A column whose numbers are all at least this large holds Unix times, not latencies. */
 const EPOCH_MIN = 1e9;
 
-const isStatistic = (column: Column) =>
-  named(STATISTIC)(column) || /\d ?%|^0?\.9\d*$/.test(column.head);
 const isBucket = (column: Column) =>
   named(/^(count|frequency|freq|occurrences|le|buckets?)$/)(column) && isNumeric(column) ||
   /^[\d.]+ ?\w* ?[-–] ?[\d.]+ ?[mµun]?s$/.test(column.first[0] ?? "") ||
@@ -102,11 +100,13 @@ interface Choice {
 export function latencyColumns(table: Table, format: Format | null, asked?: string): Choice {
   const all = columnsOf(table);
   const columns = metricsOf(table, LATENCIES, asked) ?? all;
+  const label = labelColumn(all);
+  const statistics = format === null && label === undefined ? summaryColumns(all) : [];
+  if (statistics.length > 0 && asked === undefined) refuseSummary(table, statistics);
   const known = asked === undefined
     ? choiceByFormat(columns, format) ?? choiceByLegs(table, columns)
     : null;
   if (known !== null) return known;
-  const label = labelColumn(all);
   const others = columns.filter((each) => each !== label);
   const { column, notes } = chooseColumn(table, others, LATENCIES, asked);
   if (!labelColumn(all, column) && !column.series) {
@@ -114,7 +114,16 @@ export function latencyColumns(table: Table, format: Format | null, asked?: stri
   }
   const labels = all.filter(({ first }) => first.length > 0 && first.every(isLeg));
   const legs = seriesBy(table, labels, column).find((series) => namesAllLegs(series.map(headText)));
-  return { chosen: legs ? byLeg(legs) : new Map([["all", column]]), notes };
+  const isGuess = !asked && !legs && !label && all.length > 2 && column.head !== "" &&
+    !column.series && !isNamed(column) && !hasUnit(column);
+  const warnings = [
+    ...statistics.length > 0 ? [`Warning: ${summaryReason(statistics)}.`] : [],
+    ...isGuess ? [`Warning: no heading says that column ${nameOf(column)} holds latencies.`] : [],
+  ];
+  return {
+    chosen: legs ? byLeg(legs) : new Map([["all", column]]),
+    notes: [...notes, ...warnings],
+  };
 }
 
 const isLeg = (cell: string) => /^[WARS]$/i.test(cell);
@@ -178,7 +187,9 @@ function requireSingleLatencies(
   chosen: Column,
   asked?: string,
 ): void {
-  const isSorted = chosen.first.length > 1 && rises(numbersOf(chosen));
+  // A table of several histograms begins again at a low value for each of them.
+  const falls = numbersOf(chosen).filter((value, i, values) => value <= (values[i - 1] ?? -1));
+  const isSorted = chosen.first.length > 1 && 10 * falls.length <= chosen.first.length;
   const isCounted = (column: Column) =>
     isSorted && isNumeric(column) && (named(COUNT)(column) || named(AMOUNT)(column));
   const speaksAgainst = (column: Column) =>
@@ -192,7 +203,13 @@ function requireSingleLatencies(
     return isCounted(column) || (!asked && speaksAgainst(column));
   };
   const sign = all.find(showsSummary);
-  if (sign === undefined) return;
-  const why = `column ${listOf([sign])} shows that each row stands for many requests`;
-  throw new LineError(lineOf(table), `${why}. ${LATENCIES.advice}`);
+  if (sign !== undefined) refuseSummary(table, [sign]);
+}
+
+function summaryReason(signs: readonly Column[]): string {
+  return `column ${listOf(signs.slice(0, 1))} shows that each row stands for many requests`;
+}
+
+function refuseSummary(table: Table, signs: readonly Column[]): never {
+  throw new LineError(lineOf(table), `${summaryReason(signs)}. ${LATENCIES.advice}`);
 }

@@ -99,6 +99,8 @@ function measurementsOf(given: string, name: string, options: SampleOptions): Me
     const format = formatOf(text);
     const known = format?.table ?? percentileList(text);
     if (known === null) unknownText = firstPart(text) ?? text;
+    // A line of JSON would pass as a row if one of its texts contains a number.
+    if (known === null && /^\s*\{".*\}\s*$/.test(text)) throw new LineError(1, "it is JSON");
     if (known === null && options.column === undefined) {
       checkFirstPart(text, isLatencyName, (first) => latencyColumns(readTable(first), null));
     }

@@ -2,9 +2,9 @@
  * Small readers that each turn the output of one measuring tool into a table. Each returns null if
  * it finds no row.
  */
-import { headOf } from "../../tables/cells.ts";
+import { headOf, isQuantity } from "../../tables/cells.ts";
 import { shareOf, spansTail } from "../../tables/percentiles.ts";
-import { type Table, tableOfRows } from "../../tables/table.ts";
+import { readTable, type Table, tableOfRows } from "../../tables/table.ts";
 
 /**
  * Matches the line in which wrk prints the mean, the deviation and the maximum, and captures the
@@ -38,6 +38,25 @@ function tableOf(
 function rowOf(pattern: RegExp, line: string): string[][] {
   const found = pattern.exec(line.slice(0, 500));
   return found === null ? [] : [found.slice(1).map((cell) => cell ?? "")];
+}
+
+/** Reads `figures.csv` of `dynamo load`, which has a row of percentiles for each operation. */
+export function loadFigures(text: string): Table | null {
+  const { head, firstRows, separator, impliesPoint } = readTable(text);
+  const labels = (head?.cells ?? [])
+    .map((cell) => cell.toLowerCase().replace(/ms$/, "").replace("p999", "p99.9"));
+  const rows = firstRows.flatMap(({ line, cells }) =>
+    labels.flatMap((label, i) => {
+      const value = cells[i] ?? "";
+      const operation = cells[labels.indexOf("operation")] ?? "";
+      return shareOf(label) >= 0 && isQuantity(value)
+        ? { line, cells: [operation, label, value] }
+        : [];
+    })
+  );
+  if (head === null || rows.length === 0) return null;
+  const heads = { line: head.line, cells: ["metric", "percentile", "value"] };
+  return { ...tableOfRows(heads, rows, 0), separator, impliesPoint };
 }
 
 export function k6Json(text: string): Table | null {
