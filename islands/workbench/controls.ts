@@ -129,6 +129,7 @@ const DRAWER: Groups = {
     { path: "workload.preload", label: "Write all keys first", options: FLAG },
     { path: "workload.startMs", label: "Load begins at, ms" },
     { path: "workload.warmUpMs", label: "Warm-up, ms" },
+    { path: "workload.forMs", label: "Load lasts at most, ms" },
     { path: "workload.think", label: "Think time, ms", kind: "spec" },
     ROUTING,
     { path: "workload.sharedContexts", label: "Clients share what they read", options: FLAG },

@@ -5,6 +5,7 @@ import { Ring } from "../../dynamo/ring/ring.ts";
 import type { RingMember, RingState } from "../../dynamo/ring/ring_state.ts";
 import { servedStrictly } from "./availability.ts";
 import { efficiencyOf } from "./load_balance.ts";
+import { PARTITION_TRIALS } from "./partition_trials.ts";
 import { isOnFront } from "./tuning.ts";
 
 Deno.test("availability: the closed form agrees with counting", () => {
@@ -46,4 +47,9 @@ Deno.test("tuning: a row on the Pareto front is not beaten by any other row", ()
   const available = row(9, 5, 100);
   const rows = [quick, fresh, beaten, available, { ...quick }];
   assert.deepEqual(rows.map((each) => isOnFront(each, rows)), [true, true, false, true, true]);
+});
+
+Deno.test("partition-trials: Jepsen's figure for PR and PW stands beside the trial with a lock", () => {
+  const rows = PARTITION_TRIALS.reference?.rows.filter(({ trial }) => /primary/.test(`${trial}`));
+  assert.deepEqual(rows, [{ trial: "lww-primary-mutex", lostPercent: 91.7 }]);
 });

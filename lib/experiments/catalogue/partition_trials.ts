@@ -53,17 +53,18 @@ const TRIALS = {
     config: { mode: "lww", pr: 2, pw: 2 },
     mutex: false,
     partitioned: true,
-    published: 91.7,
+    published: null,
   },
-  // In this setting Riak stored writes that it then reported as failed, and those overwrote
-  // acknowledged ones. Our coordinator refuses a write before storing it if too few primaries are
-  // up. So only concurrent writes can be lost, and with a lock none are.
+  // Jepsen's output indicates that this trial had the lock: its first lost number is 86, and 85 with
+  // sloppy quorums and the lock, but 1 without the lock. Riak kept writes of the minority that it
+  // reported as failed, and those replaced the majority's set. Here the minority's gets miss PR, so
+  // its clients send no puts, and nothing is lost.
   "lww-primary-mutex": {
     about: "last write wins, PR = PW = quorum, a lock around every add, a partition",
     config: { mode: "lww", pr: 2, pw: 2 },
     mutex: true,
     partitioned: true,
-    published: null,
+    published: 91.7,
   },
   "siblings": {
     about: "siblings merged by set union, concurrent writers, a partition",
@@ -112,7 +113,7 @@ export const PARTITION_TRIALS = defineExperiment({
   },
   varies: "how conflicts are resolved, and whether there is a partition",
   reading:
-    "With last write wins (lww), the later timestamp wins and the other write is lost, although it was acknowledged. A lock keeps writers apart, but with sloppy quorums each side of a partition can still write its own set. Quorums of owners (PR and PW) stop the side with too few owners, but not concurrent writers. With siblings, the client merges both writes. The published shares come from other timings and another partition, so the checks ask only which trials lose writes at all.",
+    "With last write wins (lww), the later timestamp wins and the other write is lost, although it was acknowledged. A lock keeps writers apart, but with sloppy quorums each side of a partition can still write its own set. Quorums of owners (PR and PW) stop the side with too few owners, but not concurrent writers. With these quorums and a lock, nothing is lost here: the gets of the smaller side fail, so its clients send no puts. In Jepsen's trial that side did write, and Riak kept the writes that it had reported as failed, which later replaced the other side's set. With siblings, the client merges both writes. The published shares come from other timings and another partition, so the checks ask only which trials lose writes at all.",
   columns: {
     trial: "name of the trial",
     about: "what the trial does",
@@ -138,7 +139,10 @@ export const PARTITION_TRIALS = defineExperiment({
     source: "Jepsen, Riak 1.2.1, 2013",
     note:
       "Siblings with set union: 1948 acknowledged, none lost. Timings and partition differ from ours.",
-    whyFar: { lostPercent: "Jepsen used other timings and another partition" },
+    whyFar: {
+      lostPercent:
+        "Jepsen used other timings and another partition, and with PR and PW his smaller side still wrote",
+    },
     rows: NAMES.filter((trial) => TRIALS[trial].published !== null)
       .map((trial): Row => ({ trial, lostPercent: TRIALS[trial].published })),
     keys: ["trial"],
