@@ -77,6 +77,8 @@ Deno.test("a dropped file wins over the controls, and an unclear one is asked ab
   await drop("w", "recordcount=7\noperationcount=30\n");
   const { keys, operations } = bench.checked.value.scenario.workload;
   assert.deepEqual([keys, operations], [7, 30]);
+  await drop("w", "recordcount=7\nmaxexecutiontime=2\ntarget=50\n");
+  assert.equal(Math.round(bench.checked.value.load.forMs), 2_000);
   await drop("t.csv", "time_ms,key,operation\n0,secret,put\n40,secret,get\n");
   assert.equal(bench.checked.value.scenario.workload.operations, 2);
   await editor.edit((question) => withoutNamedFile(question, "t.csv"));

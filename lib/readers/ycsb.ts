@@ -3,14 +3,17 @@
  * defaults of YCSB's CoreWorkload.
  */
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
-import { DURATION_MS_MAX } from "../faults/faults.ts";
 import { formatShare, listed, plural } from "../text/format.ts";
 import { firstPart } from "../tables/first_part.ts";
 import { LineError } from "../tables/measurements.ts";
 import { plainText } from "../tables/table.ts";
 import { type FileFields, leftOut } from "./file_fields.ts";
 import { INSERT_ROOM, INSERT_ROOM_MAX } from "../random/ycsb_keys.ts";
-import { OPERATIONS_MAX, VALUE_BYTES_MIN } from "../simulation/workload/workload_plan.ts";
+import {
+  FOR_MS_MAX,
+  OPERATIONS_MAX,
+  VALUE_BYTES_MIN,
+} from "../simulation/workload/workload_plan.ts";
 
 const CORE_PROPERTY = /^((record|operation)count|(read|update|insert|scan)proportion)$/;
 const PATTERNS: ReadonlyMap<string, string> = new Map([
@@ -173,7 +176,7 @@ function lengthOf(file: Properties, scale: number): Length {
   const seconds = /^-\d+$/.test(file.text("maxexecutiontime", ""))
     ? 0
     : file.count("maxexecutiontime");
-  const forMs = Math.min(1_000 * seconds, DURATION_MS_MAX);
+  const forMs = Math.min(1_000 * seconds, FOR_MS_MAX);
   const counted = count > 0 && plural(operations, "operation");
   const timed = forMs > 0 && plural(forMs / 1_000, "second");
   const length = counted && timed

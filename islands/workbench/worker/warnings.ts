@@ -15,6 +15,7 @@ import type { Value } from "../../../lib/experiments/questions/varied.ts";
 import type { Result } from "../../../lib/experiments/report/result.ts";
 import { endOf, type Fault } from "../../../lib/faults/faults.ts";
 import { forAllMessages, FORWARDS_FORGOTTEN } from "../../../lib/random/latency.ts";
+import { OPERATIONS_MAX } from "../../../lib/simulation/workload/workload_plan.ts";
 import { DELAY_PATH } from "../delay.ts";
 import { valueAt } from "../question.ts";
 import type { Hint, ParsedQuestion, Remedy } from "./hints.ts";
@@ -69,7 +70,7 @@ export function withRemedy(text: string, parsed: ParsedQuestion): Hint {
       remedyChanging(
         parsed,
         "Make the load longer",
-        ["workload.operations"],
+        loadLimitsOf(parsed),
         (count) => 4 * Number(count),
       ),
     ],
@@ -84,6 +85,13 @@ export function withRemedy(text: string, parsed: ParsedQuestion): Hint {
     ],
   ];
   return { text, remedy: remedies.find(([words]) => words && text.includes(words))?.[1] };
+}
+
+/** Returns the paths of the limits that end the load, except one that is at its maximum. */
+function loadLimitsOf({ scenarios }: ParsedQuestion): string[] {
+  return ["workload.operations", "workload.forMs"].filter((path) =>
+    scenarios.every((each) => (valueAt(each, path) ?? OPERATIONS_MAX) !== OPERATIONS_MAX)
+  );
 }
 
 /**

@@ -103,7 +103,7 @@ const PING_SIGNS: readonly RegExp[] = [
 /** The known formats. The first one that fits a text is used. */
 const FORMATS: readonly Format[] = [
   {
-    name: "dynamo load",
+    name: "the load tool",
     signature: /\boperation\W+attempted\W+ok\W+failed\W+indeterminate\W+opsPerSecond\b/i,
     read: readers.loadFigures,
     advice: "It has no percentiles, as no request succeeded",
@@ -112,12 +112,12 @@ const FORMATS: readonly Format[] = [
     writes: ["put"],
   },
   {
-    name: "dynamo experiment",
+    name: "an experiment",
     signature: /\bseed\W+key\W+endedUs\W+tookMs\b/i,
     advice: "It has only the slowest request of each run",
   },
   {
-    name: "dynamo experiment",
+    name: "an experiment",
     signature: /\bms\W+within\W+slower\b/i,
     advice: "Its rows are points of curves: copy percentiles into rows such as p50,2ms and p99,9ms",
   },

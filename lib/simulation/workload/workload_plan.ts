@@ -206,6 +206,7 @@ export type WorkloadPlan = MixedWorkload | ScriptedWorkload;
 
 export const CLIENTS_MAX = 10_000;
 export const OPERATIONS_MAX = 10_000_000;
+export const FOR_MS_MAX: number = DURATION_MS_MAX;
 export const VALUE_BYTES_MIN = 8;
 const OPTIONS_MAX = 64;
 /**
@@ -284,7 +285,7 @@ function readMix(fields: Fields, config: ClusterConfig) {
     ...fields.boolean("preload", false) && { preload: true as const },
     ...fields.has("startMs") && { startMs: fields.number("startMs", 0, DURATION_MS_MAX) },
     ...fields.has("warmUpMs") && { warmUpMs: fields.number("warmUpMs", 0, DURATION_MS_MAX) },
-    ...fields.has("forMs") && { forMs: fields.number("forMs", 1, DURATION_MS_MAX) },
+    ...fields.has("forMs") && { forMs: fields.number("forMs", 1, FOR_MS_MAX) },
     think: fields.latency("think", "0"),
     ...readOpenLoop(fields),
     ...readCurve(fields),
