@@ -254,7 +254,7 @@ function checksTypes(project: string, built: string): void {
       { module: Kind.Node16 },
       { module: Kind.NodeNext },
       { module: Kind.Preserve, moduleResolution: Resolution.Bundler },
-      { module: Kind.CommonJS, moduleResolution: Resolution.Node10 },
+      { module: Kind.CommonJS, moduleResolution: Resolution.Node10, ignoreDeprecations: "6.0" },
     ]
   ) assert.deepEqual(errorsOf(both, { ...strict, ...options }), [], Kind[options.module]);
   const uses = writeFiles(project, {
