@@ -15,7 +15,7 @@ jobs:
     # .ci/run installs Debian's packages as root. On the runner itself, Chromium would be a snap,
     # and apt would start nginx, Caddy and Prometheus as services.
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       # --init reaps orphaned processes, which would otherwise still count as running.
       # The other options allow the network namespaces of tests/network/network_long_test.ts.
       options: --init --cap-add SYS_ADMIN --security-opt apparmor=unconfined
@@ -26,6 +26,11 @@ jobs:
         with:
           fetch-depth: 0 # The long tests take releases from the history.
           persist-credentials: false
+      # Debian's Go is too old for tools/porcupine.
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version-file: tools/porcupine/go.mod
+          cache: false
       - name: Make root the owner of the checkout, as git requires
         run: chown root:root .
       - name: Check that the tests of several hosts can make namespaces

@@ -13,7 +13,7 @@ function hasGo(): boolean {
   try {
     return new Deno.Command("go", { args: ["version"] }).outputSync().success;
   } catch {
-    console.warn("NOT TESTED: Go is missing. Debian has it in the package golang-go.");
+    console.warn("NOT TESTED: Go is missing. Install Go 1.27 or later from https://go.dev/dl/.");
     return false;
   }
 }
