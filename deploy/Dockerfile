@@ -1,11 +1,11 @@
 # In a clone: docker build --file deploy/Dockerfile --tag dynamo-simulator:0.7.0 .
 # Deno needs glibc, so Alpine does not work.
-FROM node:22-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /src
 COPY . .
 RUN npm pack && npm install --global --prefix /opt/dynamo --no-audit ./dynamo-simulator-0.7.0.tgz
 
-FROM node:22-bookworm-slim
+FROM node:26-bookworm-slim
 COPY --from=build /opt/dynamo /opt/dynamo
 RUN install -d -o 1000 -g 1000 -m 700 /data
 # The root file system can be read-only: a node writes only beside its store, and Deno works without
