@@ -10,20 +10,21 @@ import { examplesOf } from "./user_project.ts";
 
 const LIBRARIES = [
   "fastify@5.12.10",
-  "got@14.6.6",
+  "got@16.4.0",
+  // msw 3 and nock 15 fail `mocks.test.mjs`: they intercept sockets, which a run replaces too.
   "msw@2.15.0",
   "nock@14.0.17",
   "node-fetch@3.3.2",
-  "undici@7.30.5",
-  "node-cron@4.6.2",
-  "hono@4.13.28",
+  "undici@8.14.1",
+  "node-cron@4.7.0",
+  "hono@5.0.9",
   "p-limit@7.3.3",
-  "p-retry@6.2.1",
-  "p-timeout@7.0.2",
-  "@sinonjs/fake-timers@15.5.0",
-  "jest@29.7.0",
-  "jest-environment-jsdom@29.7.0",
-  "vitest@3.2.7",
+  "p-retry@9.0.0",
+  "p-timeout@8.1.0",
+  "@sinonjs/fake-timers@16.0.1",
+  "jest@30.5.2",
+  "jest-environment-jsdom@30.5.2",
+  "vitest@5.1.2",
 ];
 /** The test files that run on the simulated clock and network alone. */
 const SIMULATED = ["globals", "answers", "shop", "classic_bugs"];
