@@ -57,7 +57,7 @@ const ownNpm: Npm = (cwd, ...args) => runTask("npm", { args, cwd, env: { NO_COLO
 /** Installs npm 12 into a new folder, with a Node.js that is new enough for it. */
 export async function installNpm12(folder: string): Promise<Npm> {
   await Deno.mkdir(folder);
-  const node = `node-${process.platform}-${process.arch}@24.24.0`;
+  const node = `node-${process.platform}-${process.arch}@26.15.1`;
   await succeeded(ownNpm(folder, "install", "--prefix=.", "--no-audit", "npm@12.2.3", node));
   const bin = join(folder, "node_modules", ".bin");
   const env = { NO_COLOR: "1", PATH: bin + delimiter + Deno.env.get("PATH") };
