@@ -39,6 +39,7 @@ import {
 } from "../faults/support.ts";
 import { healsItself } from "../../lib/simulation/unfinished.ts";
 import { withOccurrences } from "../../lib/faults/recurrence.ts";
+import { withTargets } from "../../lib/faults/targets.ts";
 
 export interface StartedRun {
   readonly cluster: RunningCluster;
@@ -149,7 +150,7 @@ export async function runScenarioLive(
   if (skipped.length > 0 && options.skipUnsupported !== true) {
     throw new UnsupportedFaultsError(skipped);
   }
-  const scenario = withoutFaults(original, skipped);
+  const scenario = withTargets(withoutFaults(original, skipped));
   const { members, ring } = initialConfigOf(scenario);
   const { onOutput, signal } = options;
   const cluster = await launchCluster({

@@ -15,6 +15,7 @@ import type { MembershipState } from "./membership/membership_state.ts";
 import { NodeContext } from "./node_context.ts";
 import { Parts } from "./parts.ts";
 import { answerPeer } from "./peer_methods.ts";
+import { intervalUsOf, phasesOf } from "./phases.ts";
 import { statsOf } from "./replica_stats.ts";
 import { ReplyDispatch } from "./reply_dispatch.ts";
 import type { TreeKeeper } from "./repair/tree_keeper.ts";
@@ -306,17 +307,19 @@ export class Replica {
     const { config, node } = this;
     const { gossipDriver, handoff, antiEntropy, acts } = this.parts;
     node.removal.report();
-    gossipDriver.start();
+    const phases = phasesOf(node.boot, node.random);
+    gossipDriver.start(phases.gossip);
     this.parts.recoveryDriver.start();
     acts.start();
-    if (config.hintedHandoff) handoff.onTick();
+    if (config.hintedHandoff) handoff.onTick(phases.handoff);
     if (config.reapIntervalMs !== 0) {
-      const at = node.out.now + config.reapIntervalMs * MICROS_PER_MS;
+      const at = node.out.now + intervalUsOf(config.reapIntervalMs, phases.reap);
       node.deadlines.add(at, { kind: "reap" });
     }
     if (config.antiEntropyIntervalMs === 0) return;
-    antiEntropy.onTick();
-    if (config.scrubIntervalMs !== 0) antiEntropy.onScrubTick();
+    antiEntropy.turns.turn = phases.turn;
+    antiEntropy.onTick(phases.antiEntropy);
+    if (config.scrubIntervalMs !== 0) antiEntropy.onScrubTick(phases.scrub);
   }
 
   /**

@@ -1,9 +1,9 @@
 /**
  * An experiment is data and a few pure functions.
  *
- * Its parameters span a grid of *points*. A point is the unit of work. It has its own seed, derived
- * from the run's seed and the point's number, and does not depend on other points. So points can be
- * spread over cores and machines, stopped and resumed, and always give the same rows.
+ * Its parameters span a grid of *points*. A point is the unit of work. Its seed is derived from
+ * the run's seed (`contextFor`), and it does not depend on other points. So points can be spread
+ * over cores and machines, stopped and resumed, and always give the same rows.
  */
 import type { SeededRandom } from "../random/seeded.ts";
 import type { ScenarioRunner } from "./engines/live_scenario.ts";
@@ -107,7 +107,7 @@ export type OnProgress = (share: number, activity?: string) => void;
 
 export interface PointContext {
   readonly engine: Engine;
-  /** A random generator that belongs to this point alone. */
+  /** A random generator that no other point draws from. */
   readonly random: SeededRandom;
   /** A number drawn from `random`, for code that takes a seed. */
   readonly seed: number;

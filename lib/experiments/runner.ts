@@ -153,6 +153,10 @@ export function contextFor(
   signal: AbortSignal,
   onProgress: OnProgress,
 ): PointContext {
-  const random = SeededRandom.from(seed).child(experiment.name).child(`point ${index}`);
+  // The points of a user's question, which alone has `runs`, share their seeds. So they meet the
+  // same keys and crashes, and can be compared run by run.
+  const random = experiment.runs === undefined
+    ? SeededRandom.from(seed).child(experiment.name).child(`point ${index}`)
+    : SeededRandom.from(seed).child("question");
   return { engine, random, seed: random.child("seed").uint32(), signal, onProgress };
 }

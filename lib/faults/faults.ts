@@ -23,7 +23,7 @@ export const CUT_MODES: readonly CutMode[] = ["drop", "refuse", "hold"];
 
 /** The name that stands in place of a node id when the clients are one end of a link. */
 export const CLIENTS = "clients";
-/** The value of a recurring fault's `node` that makes each occurrence hit a random node. */
+/** The value of `node` that makes a fault, or each of its occurrences, hit a random node. */
 export const ANY_NODE = "*";
 
 /**

@@ -5,7 +5,6 @@ import { NAME_PATTERN, NAME_RULE } from "../dynamo/types/config.ts";
 import { MESSAGE_LEGS } from "../random/latency.ts";
 import { FAULT_KINDS } from "./fault_table.ts";
 import {
-  ANY_NODE,
   BYTES_PER_SECOND_MAX,
   CLIENTS,
   CLOCK_OFFSET_MS_MAX,
@@ -20,11 +19,22 @@ import {
   PRIORITY_CHANGES_MAX,
 } from "./faults.ts";
 
+/** The ways in which a fault of a scenario may differ from one that is injected at once. */
+interface Leeway {
+  readonly defaultAtMs?: number;
+  /** Reads the fields that say which node the fault hits. */
+  readonly target?: () => { readonly node: string };
+}
+
 /** Reads one fault. Throws `ScenarioError` that names the field, its value and what is allowed. */
-export function readFault(fields: Fields, nodes: readonly string[], recurs = false): Fault {
+export function readFault(
+  fields: Fields,
+  nodes: readonly string[],
+  { defaultAtMs, target = () => ({ node: fields.oneOf("node", nodes) }) }: Leeway = {},
+): Fault {
   const kind = fields.oneOf("kind", FAULT_KINDS);
-  const atMs = fields.number("atMs", 0, DURATION_MS_MAX, recurs ? 0 : undefined);
-  const fault = readBody(kind, atMs, fields, nodes, recurs);
+  const atMs = fields.number("atMs", 0, DURATION_MS_MAX, defaultAtMs);
+  const fault = readBody(kind, atMs, fields, nodes, target);
   fields.refuseOthers();
   return fault;
 }
@@ -34,14 +44,9 @@ function readBody(
   atMs: number,
   fields: Fields,
   nodes: readonly string[],
-  recurs: boolean,
+  node: () => { readonly node: string },
 ): Fault {
   const lasts = () => ({ atMs, forMs: fields.number("forMs", 0, DURATION_MS_MAX) });
-  const node = () => ({
-    node: recurs
-      ? fields.oneOf("node", [...nodes, ANY_NODE], ANY_NODE)
-      : fields.oneOf("node", nodes),
-  });
   const down = () => ({ downMs: fields.number("downMs", 0, DURATION_MS_MAX) });
   const ends = [...nodes, CLIENTS];
   const flag = <Name extends string>(name: Name): Partial<Record<Name, true>> =>

@@ -9,24 +9,23 @@ import { pick } from "../dynamo/types/random.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import { FAULT_KINDS, FAULTS } from "./fault_table.ts";
 import { isLinkFault, needsBackup } from "./fault_traits.ts";
-import { ANY_NODE, DURATION_MS_MAX, endOf, type Fault } from "./faults.ts";
+import { ANY_NODE, DURATION_MS_MAX, endOf, type Fault, type FaultKind } from "./faults.ts";
 import { readFault } from "./read_fault.ts";
 import { US_PER_MS, usOf } from "./link_rules.ts";
-
-/** The part of a scenario that determines its faults. */
-interface FaultSource {
-  readonly seed: number;
-  readonly nodes: readonly { readonly id: string }[];
-  readonly faults: readonly Fault[];
-}
+import { type FaultSource, hitsAnyNode, onEachNodeOfZone, withTargets } from "./targets.ts";
 
 /**
  * Reads a fault of a scenario. Unlike `readFault`, it accepts `everyMs`, which makes the fault
- * recur.
+ * recur, and a random node or a zone as its target.
  */
-export function readScenarioFault(fields: Fields, nodes: readonly string[]): Fault {
-  if (!fields.has("everyMs")) return readFault(fields, nodes);
+export function readScenarioFault(
+  fields: Fields,
+  nodes: readonly string[],
+  zones: readonly string[],
+): Fault {
   const kind = fields.oneOf("kind", FAULT_KINDS);
+  const target = () => readTarget(kind, fields, nodes, zones);
+  if (!fields.has("everyMs")) return readFault(fields, nodes, { target });
   const { group } = FAULTS[kind];
   if (needsBackup(kind) || group === "membership" || group === "clock") {
     fields.fail(
@@ -35,9 +34,27 @@ export function readScenarioFault(fields: Fields, nodes: readonly string[]): Fau
     );
   }
   return {
-    ...readFault(fields, nodes, true),
+    ...readFault(fields, nodes, { target, defaultAtMs: 0 }),
     everyMs: fields.number("everyMs", 1, DURATION_MS_MAX),
   };
+}
+
+function readTarget(
+  kind: FaultKind,
+  fields: Fields,
+  nodes: readonly string[],
+  zones: readonly string[],
+): { readonly node: string } {
+  // A node that joins or returns is not among the members from which a target is chosen.
+  if (kind === "join" || kind === "return") return { node: fields.oneOf("node", nodes) };
+  if (kind === "replace" || kind === "hold" || !fields.has("zone")) {
+    const usual = fields.has("everyMs") ? ANY_NODE : undefined;
+    return { node: fields.oneOf("node", [...nodes, ANY_NODE], usual) };
+  }
+  if (fields.has("node")) fields.fail("zone", "left out, as node is given too");
+  if (zones.length === 0) fields.fail("zone", "left out, as no node has a zone");
+  // Such a fault lacks `node` until `onEachNodeOfZone` has replaced it.
+  return { zone: fields.oneOf("zone", zones) } as never;
 }
 
 export function recurs({ everyMs }: Fault): boolean {
@@ -56,7 +73,7 @@ export class Recurrence {
 
   constructor(
     private readonly fault: Fault,
-    private readonly nodes: readonly string[],
+    private readonly scenario: FaultSource,
     private readonly random: SeededRandom,
   ) {}
 
@@ -107,8 +124,8 @@ export class Recurrence {
       });
       return;
     }
-    const isDrawn = "node" in fault && fault.node === ANY_NODE;
-    this.drawn.push({ ...fault, atMs, ...isDrawn && { node: this.drawNode(atMs) } });
+    const occurrence = { ...fault, atMs, ...hitsAnyNode(fault) && { node: this.drawNode(atMs) } };
+    this.drawn.push(...onEachNodeOfZone(occurrence, this.scenario));
   }
 
   /**
@@ -117,28 +134,28 @@ export class Recurrence {
    */
   private drawNode(atMs: number): string {
     const affected = new Set(this.endingAfter(atMs).map((each) => "node" in each && each.node));
-    const unaffected = this.nodes.filter((node) => !affected.has(node));
-    return pick(this.random, unaffected.length > 0 ? unaffected : this.nodes);
+    const nodes = this.scenario.nodes.map(({ id }) => id);
+    const unaffected = nodes.filter((node) => !affected.has(node));
+    return pick(this.random, unaffected.length > 0 ? unaffected : nodes);
   }
 }
 
-export function recurrencesOf({ seed, nodes, faults }: FaultSource): Recurrence[] {
-  return faults.filter(recurs).map((fault, i) =>
-    new Recurrence(
-      fault,
-      nodes.map(({ id }) => id),
-      SeededRandom.from(seed).child(`recurring ${i}`),
-    )
+export function recurrencesOf(scenario: FaultSource): Recurrence[] {
+  return scenario.faults.filter(recurs).map((fault, i) =>
+    new Recurrence(fault, scenario, SeededRandom.from(scenario.seed).child(`recurring ${i}`))
   );
 }
 
-export function singleFaults({ faults }: FaultSource): Fault[] {
-  return faults.filter((fault) => !recurs(fault));
+export function singleFaults(scenario: FaultSource): Fault[] {
+  return withTargets(scenario).faults.filter((fault) => !recurs(fault));
 }
 
-/** Returns the scenario with each recurring fault replaced by its occurrences up to `untilMs`. */
+/**
+ * Returns the scenario with only ordinary faults: each names its node, and each recurring fault is
+ * replaced by its occurrences up to `untilMs`.
+ */
 export function withOccurrences<S extends FaultSource>(scenario: S, untilMs: number): S {
-  if (!scenario.faults.some(recurs)) return scenario;
+  if (!scenario.faults.some(recurs)) return withTargets(scenario);
   const occurrences = recurrencesOf(scenario).flatMap((each) => each.begunBy(untilMs));
   return { ...scenario, faults: [...singleFaults(scenario), ...occurrences] };
 }

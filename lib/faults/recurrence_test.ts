@@ -32,7 +32,7 @@ Deno.test("what cannot recur is refused", () => {
   assert.throws(() => parseScenario({ faults: [{ kind: "leave", everyMs: 5 }] }), refusal);
   assert.throws(() => parseScenario({ faults: [CRASHES], order: [] }), refusal);
   assert.throws(
-    () => parseScenario({ faults: [{ kind: "restart", atMs: 1, node: "*" }] }),
+    () => parseScenario({ faults: [{ kind: "restart", atMs: 1 }] }),
     /node must be/,
   );
 });

@@ -20,17 +20,26 @@ type RecurringFault<F> = F extends unknown
   ? Omit<F, "atMs" | "node"> & Partial<F> & { readonly everyMs: number }
   : never;
 
+/** A fault that hits all nodes of a zone. */
+type ZoneFault<F> = F extends { readonly node: string }
+  ? Omit<F, "node"> & { readonly zone: string }
+  : never;
+
 /** The content of a scenario file (docs/scenarios.md). Every field is optional. */
 export interface Scenario extends Omit<ScenarioInput, "faults"> {
   readonly faults?: readonly FaultInput<Fault>[];
 }
 
 /**
- * A scenario whose faults may recur. It is a separate type so that every fault of a {@link
- * Scenario} keeps a required time.
+ * A scenario whose faults may recur, or name a zone. It is a separate type so that every fault of a
+ * {@link Scenario} keeps a required time and node.
  */
 interface RecurringScenario extends Omit<Scenario, "faults"> {
-  readonly faults?: readonly (FaultInput<Fault> | RecurringFault<FaultInput<Fault>>)[];
+  readonly faults?: readonly (
+    | FaultInput<Fault>
+    | RecurringFault<FaultInput<Fault>>
+    | ZoneFault<FaultInput<Fault>>
+  )[];
 }
 
 export interface ScenarioResult {

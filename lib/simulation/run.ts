@@ -48,6 +48,7 @@ import type { NetworkCounters } from "../faults/network.ts";
 import { Simulation } from "./world/simulation.ts";
 import type { Tracer } from "./world/tracer.ts";
 import { withOccurrences } from "../faults/recurrence.ts";
+import { withTargets } from "../faults/targets.ts";
 
 export interface RunOptions {
   /**
@@ -137,7 +138,7 @@ export class Run {
 
   /** Sets up the scenario without executing a step. */
   static start(scenario: Scenario, options: RunOptions = {}): Run {
-    return new Run(scenario, options);
+    return new Run(withTargets(scenario), options);
   }
 
   get driver(): RunDriver {
@@ -215,7 +216,8 @@ export class Run {
    * only in faults and listed operations, and only after the present moment. The copy reaches the
    * same trace hash as a run of the other scenario from its beginning.
    */
-  continuedWith(scenario: Scenario): Run {
+  continuedWith(other: Scenario): Run {
+    const scenario = withTargets(other);
     const driver = this.driver.clone();
     const simulation = this.simulation.clone(driver);
     const { now } = simulation;

@@ -18,6 +18,7 @@ import {
 } from "../membership/membership_difference.ts";
 import type { Afterwards } from "../membership/registry.ts";
 import type { NodeContext } from "../node_context.ts";
+import { intervalUsOf } from "../phases.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { Life, LifeStatus } from "../types/life.ts";
 import type { PeerReply, PeerRequest, RequestOf } from "../types/peer_messages.ts";
@@ -130,9 +131,9 @@ export class GossipDriver {
     }
   }
 
-  start(): void {
+  start(phase: number): void {
     this.watchPeers();
-    if (this.node.config.gossipIntervalMs !== 0) this.scheduleTick();
+    if (this.node.config.gossipIntervalMs !== 0) this.scheduleTick(phase);
   }
 
   /** Lets the failure detector watch all peers. With gossip off, every peer counts as up. */
@@ -167,9 +168,9 @@ export class GossipDriver {
     this.node.registry.save();
   }
 
-  private scheduleTick(): void {
+  private scheduleTick(phase: number = 1): void {
     const { node } = this;
-    const intervalUs = this.gossip.intervalMs * MICROS_PER_MS;
+    const intervalUs = intervalUsOf(this.gossip.intervalMs, phase);
     const jitterUs = below(node.random, Math.max(1, Math.round(intervalUs * JITTER_PERCENT / 100)));
     const at = node.out.now + intervalUs - Math.round(jitterUs / 2);
     node.deadlines.add(at, { kind: "gossip" });

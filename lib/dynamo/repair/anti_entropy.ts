@@ -10,9 +10,10 @@
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
+import { intervalUsOf } from "../phases.ts";
 import type { AntiEntropyState, LastExchange } from "../types/admin.ts";
 import { refusal } from "../types/errors.ts";
-import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
+import type { NodeId } from "../types/ids.ts";
 import type { PeerReply, PeerRequest, RequestOf } from "../types/peer_messages.ts";
 import type { KeyPlace, StoredRecord } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
@@ -70,7 +71,7 @@ export class AntiEntropy {
   }
 
   /** Continues work on the trees and on operators' requests, and may begin a periodic exchange. */
-  onTick(): void {
+  onTick(phase: number = 1): void {
     const { node } = this;
     node.trees.resume(node.out);
     this.orders.pump();
@@ -78,17 +79,17 @@ export class AntiEntropy {
       const peer = this.turns.next();
       if (peer !== undefined) this.begin(peer);
     }
-    const at = node.out.now + node.config.antiEntropyIntervalMs * MICROS_PER_MS;
+    const at = node.out.now + intervalUsOf(node.config.antiEntropyIntervalMs, phase);
     node.deadlines.add(at, { kind: "anti-entropy" });
   }
 
   /** May reread the next owned range to find damage. */
-  onScrubTick(): void {
+  onScrubTick(phase: number = 1): void {
     const { node } = this;
     if (!this.paused && this.scrubShare.takesTurn(node.disk.isBusy(node.out.now))) {
       node.trees.scrub(node.out);
     }
-    const at = node.out.now + node.config.scrubIntervalMs * MICROS_PER_MS;
+    const at = node.out.now + intervalUsOf(node.config.scrubIntervalMs, phase);
     node.deadlines.add(at, { kind: "scrub" });
   }
 

@@ -7,7 +7,8 @@ import type { NodeContext } from "../node_context.ts";
 import type { NodeId } from "../types/ids.ts";
 
 export class ExchangeTurns {
-  private turn = 0;
+  /** Counts the exchanges, and so decides whose turn it is. */
+  turn = 0;
 
   constructor(private readonly node: NodeContext) {}
 

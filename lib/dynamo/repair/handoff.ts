@@ -21,6 +21,7 @@
 import type { Mover, Turn } from "../context/record_window.ts";
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
+import { intervalUsOf } from "../phases.ts";
 import { hintOf } from "../records/hints.ts";
 import { refusal } from "../types/errors.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
@@ -75,10 +76,10 @@ export class Handoff implements Mover<WaitingHint> {
   }
 
   /** Begins to deliver the hints of the targets that are due, and sets the next handoff timer. */
-  onTick(): void {
+  onTick(phase: number = 1): void {
     const { node } = this;
     this.runs.beginDue();
-    const at = node.out.now + node.config.handoffIntervalMs * MICROS_PER_MS;
+    const at = node.out.now + intervalUsOf(node.config.handoffIntervalMs, phase);
     node.deadlines.add(at, { kind: "handoff" });
   }
 

@@ -70,6 +70,11 @@ export interface Boot {
    * can tell the ids from other numbers.
    */
   readonly idsFrom?: number;
+  /**
+   * True if the node draws how far along its rounds of background work are, as if it had been
+   * running for long. Only the simulator sets this.
+   */
+  readonly hasRandomPhases?: boolean;
   /** Internal settings. Only the simulator overrides their defaults. */
   readonly knobs?: Knobs;
 }

@@ -13,7 +13,7 @@ import {
   mayDestroy,
   memberChangeOf,
 } from "../../faults/fault_traits.ts";
-import { endOf, type Fault } from "../../faults/faults.ts";
+import { ANY_NODE, endOf, type Fault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { type Recurrence, recurrencesOf, singleFaults } from "../../faults/recurrence.ts";
 import { areEqual, type Holding } from "../../simulation/healing.ts";
@@ -69,7 +69,7 @@ export function faultEnds(faults: readonly Fault[]): (fault: Fault) => number {
   const deathsMs = new Map<string, number>();
   for (const change of faults.filter(isMembershipFault).sort((a, b) => a.atMs - b.atMs)) {
     const dies = isRemoval(change) && !("alive" in change && change.alive);
-    if (dies) deathsMs.set(change.node, change.atMs);
+    if (dies && change.node !== ANY_NODE) deathsMs.set(change.node, change.atMs);
     else deathsMs.delete(change.node);
   }
   return (fault) => {
@@ -107,7 +107,7 @@ export class RecoveryTimer {
   /** `clockStartUs` returns the time that the nodes' clocks showed at the start of the run. */
   constructor(private readonly scenario: Scenario, history: History, clockStartUs: () => number) {
     this.owed = new OwedWrites(scenario, history, clockStartUs);
-    this.endMsOf = faultEnds(scenario.faults);
+    this.endMsOf = faultEnds(singleFaults(scenario));
     this.upcoming = singleFaults(scenario).sort((a, b) => a.atMs - b.atMs).reverse();
     this.recurring = recurrencesOf(scenario).map((recurrence) => ({ recurrence, begun: 0 }));
   }

@@ -129,7 +129,7 @@ function read(input: unknown): Definition {
       if ("nodeConfig" in given) {
         throw new ScenarioError("nodeConfig", "left out of a question", given.nodeConfig);
       }
-      return parseScenario({ ...given, seed });
+      return parseScenario({ ...given, randomPhases: given.randomPhases ?? true, seed });
     } catch (error) {
       if (!(error instanceof ScenarioError || error instanceof ConfigError)) throw error;
       throw errorInFile(error, outerFields(input, varied), varied, point);

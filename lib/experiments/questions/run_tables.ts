@@ -3,7 +3,8 @@
  * so that a worker can post it.
  */
 import { endOf } from "../../faults/faults.ts";
-import { recurs, withOccurrences } from "../../faults/recurrence.ts";
+import { recurrencesOf, recurs } from "../../faults/recurrence.ts";
+import { zoneOf } from "../../faults/targets.ts";
 import { roundStep } from "../../stats/histogram.ts";
 import type { Row } from "../experiment.ts";
 import type { Exposure } from "../figures/exposure.ts";
@@ -97,9 +98,13 @@ function spansOf(fromUs: number, toUs: number): Span[] {
 
 function faultRows({ outcome: { scenario, healedAtUs } }: MeasuredRun): Row[] {
   const endMs = healedAtUs / 1_000;
-  const begun = withOccurrences(scenario, endMs).faults.filter(({ atMs }) => atMs <= endMs);
+  // A single fault is shown as the question has it, because its random node differs between runs.
+  const begun = [
+    ...scenario.faults.filter((fault) => !recurs(fault) && fault.atMs <= endMs),
+    ...recurrencesOf(scenario).flatMap((each) => each.begunBy(endMs)),
+  ];
   return begun.slice(0, FAULTS_SHOWN_MAX).map((fault) => ({
-    label: "node" in fault ? `${fault.kind} ${fault.node}` : fault.kind,
+    label: `${fault.kind} ${"node" in fault ? fault.node : zoneOf(fault) ?? ""}`.trim(),
     from: fault.atMs / 1_000,
     to: Math.min(endMs, endOf(fault)) / 1_000,
   }));

@@ -12,6 +12,7 @@ import { type ClusterConfig, clusterConfig, ConfigError } from "../../dynamo/typ
 import { KNOBS, type Knobs } from "../../dynamo/types/knobs.ts";
 import { clocksMs } from "../../faults/fault_traits.ts";
 import {
+  ANY_NODE,
   BYTES_PER_SECOND_MAX,
   CLOCK_OFFSET_MS_MAX,
   DURATION_MS_MAX,
@@ -31,6 +32,7 @@ import { readZones, zoneNames, zonesInUse } from "../../config/zones.ts";
 import type { ZoneSpecs } from "../../random/zone_latency.ts";
 import { withGroups } from "../../faults/cut_off.ts";
 import { readScenarioFault, refuseRecurring } from "../../faults/recurrence.ts";
+import { zoneOf } from "../../faults/targets.ts";
 
 const SCENARIO_FORMAT = "dynamo-scenario";
 const SCENARIO_VERSION = 1;
@@ -74,6 +76,11 @@ export interface Scenario {
   readonly capacity?: Capacity;
   /** Overrides for the core's internal limits. All others have the values that a real node uses. */
   readonly knobs?: Partial<Knobs>;
+  /**
+   * If set, the seed also draws when each node's rounds of background work fall, as in a cluster
+   * that has run for long. Otherwise all nodes begin their rounds together at time 0.
+   */
+  readonly randomPhases?: true;
   /** Keys that are on their owners' disks at the start. No client uses them. */
   readonly stored?: StoredKeys;
   readonly workload: WorkloadPlan;
@@ -117,6 +124,7 @@ export interface ScenarioInput {
   readonly disk?: { readonly load?: string; readonly store?: string };
   readonly capacity?: Capacity;
   readonly knobs?: Partial<Knobs>;
+  readonly randomPhases?: boolean;
   readonly stored?: { readonly keys: number; readonly first?: number };
   readonly workload?: unknown;
   readonly durationMs?: number;
@@ -142,6 +150,7 @@ export function parseScenario(input: unknown, ownFields: readonly string[] = [])
   const nodes = readNodes(fields, zoneNames(zones ?? {}));
   const spares = readSpares(fields, nodes);
   const ids = [...nodes, ...spares].map((node) => node.id);
+  const nodeZones = [...new Set(nodes.flatMap(({ zone }) => zone ?? []))];
   const disk = fields.object("disk");
   const config = readConfig(fields.object("config"), nodes.length);
   const workload = readWorkload(fields.object("workload"), ids, config);
@@ -170,6 +179,7 @@ export function parseScenario(input: unknown, ownFields: readonly string[] = [])
     },
     ...(fields.has("capacity") ? { capacity: readCapacity(fields) } : {}),
     ...(fields.has("knobs") ? { knobs: readKnobs(fields.object("knobs")) } : {}),
+    ...fields.boolean("randomPhases", false) && { randomPhases: true },
     ...(fields.has("stored") ? { stored: readStoredKeys(fields.object("stored"), workload) } : {}),
     workload,
     durationMs: fields.number("durationMs", 0, DURATION_MS_MAX, usualDurationMs(workload)),
@@ -178,7 +188,7 @@ export function parseScenario(input: unknown, ownFields: readonly string[] = [])
     faults: fields.objects(
       "faults",
       FAULTS_MAX,
-      (fault) => readScenarioFault(withGroups(fault, nodes, spares), ids),
+      (fault) => readScenarioFault(withGroups(fault, nodes, spares), ids, nodeZones),
     ),
     ...(fields.has("order")
       ? { order: fields.objects("order", DEVIATIONS_MAX, (each) => readDeviation(each, ids)) }
@@ -356,8 +366,10 @@ function readConfig(fields: Fields, nodes: number): ClusterConfig {
  * whatever direction. That keeps every clock above zero.
  */
 function requireClocksInBounds(scenario: Scenario): void {
-  for (const { id } of [...scenario.nodes, ...scenario.spares]) {
-    const offsetMs = clocksMs(scenario.faults.filter((each) => "node" in each && each.node === id));
+  for (const { id, zone } of [...scenario.nodes, ...scenario.spares]) {
+    const mayHit = (fault: Fault): boolean =>
+      "node" in fault ? fault.node === id || fault.node === ANY_NODE : zoneOf(fault) === zone;
+    const offsetMs = clocksMs(scenario.faults.filter(mayHit));
     if (offsetMs > CLOCK_OFFSET_MS_MAX) {
       throw new ScenarioError(
         "faults",

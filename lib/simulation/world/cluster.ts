@@ -35,6 +35,7 @@ export function worldOf(scenario: Scenario): Omit<SimulationOptions, "driver" | 
     },
     capacity: scenario.capacity,
     knobs: scenario.knobs,
+    hasRandomPhases: scenario.randomPhases,
     nodeConfig: scenario.nodeConfig,
     ...(scenario.order === undefined ? {} : { order: scenario.order }),
   };

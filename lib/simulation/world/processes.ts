@@ -58,9 +58,11 @@ export class Processes {
     if (machine.isGone) return;
     const { world, hook } = this;
     world.disturb();
+    // A node that starts later begins its rounds at that start, as a real one does.
+    const phases = world.hasRandomPhases && world.now === 0 && { hasRandomPhases: true };
     const replica = machine.start(
       world.initialConfig,
-      (boot) => ({ ...hook?.boot?.(boot) ?? boot, knobs: world.knobs }),
+      (boot) => ({ ...hook?.boot?.(boot) ?? boot, ...phases, knobs: world.knobs }),
       this.rules,
     );
     hook?.replica?.(replica);

@@ -52,6 +52,7 @@ export interface SimulationOptions {
   /** The capacity of each node. Without it, steps take no time. */
   readonly capacity?: Capacity | undefined;
   readonly knobs?: Partial<Knobs> | undefined;
+  readonly hasRandomPhases?: boolean | undefined;
   readonly nodeConfig?: NodeConfig | undefined;
   /**
    * True to copy every message, request and record as JSON would. This does not change the trace
@@ -81,6 +82,7 @@ export class Simulation implements World {
   readonly initialConfig: InitialClusterConfig;
   readonly capacity: Capacity | undefined;
   readonly knobs: Knobs;
+  readonly hasRandomPhases: boolean;
   readonly orders: MembershipOrders;
   readonly driver: Driver;
   readonly machines: Machine[];
@@ -117,6 +119,7 @@ export class Simulation implements World {
     this.initialConfig = initialConfig;
     this.capacity = options.capacity;
     this.knobs = original?.knobs ?? { ...KNOBS, ...options.knobs };
+    this.hasRandomPhases = options.hasRandomPhases ?? false;
     this.driver = driver;
     this.delayUsMax = usOf(delayMsMax(initialConfig.config));
     this.wire = options.json ? JSON_WIRE : DIRECT_WIRE;

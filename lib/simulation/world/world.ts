@@ -53,6 +53,7 @@ export interface World {
   /** The capacity of each node; undefined if steps take no time. */
   readonly capacity: Capacity | undefined;
   readonly knobs: Knobs;
+  readonly hasRandomPhases: boolean;
   readonly machines: readonly Machine[];
   /** The ring as the first running member knows it. */
   readonly ring: Ring;
