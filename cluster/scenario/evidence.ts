@@ -66,6 +66,8 @@ export interface LiveRun {
   readonly convergence: Convergence;
   /** A description of each process that crashed without a fault killing it. */
   readonly crashes: readonly string[];
+  /** Says which write supersedes which, if that is not decided by the contexts alone. */
+  readonly causality?: Causality | undefined;
 }
 
 /** Reads the final records from the nodes, and runs the checkers on them and the history. */
@@ -110,7 +112,7 @@ export function evidenceOf(
     history,
     record,
     news: new News([], scenario),
-    causality: new Causality(history),
+    causality: run.causality ?? new Causality(history),
     writes: writesByKey(history),
     final,
     holdingsAtHealing: [],

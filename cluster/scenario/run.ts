@@ -14,6 +14,7 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { CheckResult, Violation } from "../../lib/simulation/checkers/mod.ts";
 import { whyUnproven } from "../../lib/simulation/checkers/unproven.ts";
+import { causalityForLosses } from "../../lib/experiments/figures/last_writer.ts";
 import { isMembershipFault } from "../../lib/faults/fault_traits.ts";
 import type { Fault, FaultKind } from "../../lib/faults/faults.ts";
 import type { RunResult } from "../../lib/simulation/run.ts";
@@ -150,7 +151,8 @@ export async function runScenarioLive(
   if (skipped.length > 0 && options.skipUnsupported !== true) {
     throw new UnsupportedFaultsError(skipped);
   }
-  const scenario = withTargets(withoutFaults(original, skipped));
+  const targeted = withTargets(original);
+  const scenario = withoutFaults(targeted, unsupportedFaults(targeted));
   const { members, ring } = initialConfigOf(scenario);
   const { onOutput, signal } = options;
   const cluster = await launchCluster({
@@ -257,6 +259,7 @@ async function carryOut(
     const checks = await judgeLiveRun(view, {
       ...run,
       scenario: withOccurrences(scenario, loadMs),
+      causality: meter && causalityForLosses(scenario, history),
     });
     const figures = figuresOf(scenario, history);
     return {

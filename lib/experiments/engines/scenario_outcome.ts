@@ -12,6 +12,7 @@ import { areEqual, divergentKeys, hasHints, holdingsOf } from "../../simulation/
 import { Run } from "../../simulation/run.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { PointContext } from "../experiment.ts";
+import { causalityForLosses } from "../figures/last_writer.ts";
 import { disabledRepair, type Obstacle } from "../figures/recovery_timer.ts";
 import { NOT_TIMED, type Timing } from "../figures/timing.ts";
 import { type Extent, RepairWait, type ScenarioOutcome, shareDone } from "./live_scenario.ts";
@@ -90,7 +91,8 @@ function checkLosses(run: Run, signal: AbortSignal): CheckResult[] {
   }
   while (!run.advance(STEPS_PER_REPORT)) signal.throwIfAborted();
   throwIfRunCrashed(run);
-  return runCheckers(scenario, run.evidence(), [noLostWrite, equalOwners]);
+  const causality = causalityForLosses(scenario, driver.history);
+  return runCheckers(scenario, { ...run.evidence(), causality }, [noLostWrite, equalOwners]);
 }
 
 /**

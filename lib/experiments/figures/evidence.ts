@@ -9,15 +9,17 @@
  * period counts as one observation.
  */
 import { FAULTS } from "../../faults/fault_table.ts";
-import { endOf } from "../../faults/faults.ts";
+import { isInGroup, mayDestroy } from "../../faults/fault_traits.ts";
+import { endOf, type Fault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
-import { recurs } from "../../faults/recurrence.ts";
+import { recurs, singleFaults } from "../../faults/recurrence.ts";
 import { distributionOf } from "../../random/distribution.ts";
 import { parseDistribution, type Shape } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
-import type { Operation } from "../../simulation/workload/history.ts";
+import { isWrite, type Operation } from "../../simulation/workload/history.ts";
 import type { LatencyRecorder } from "../../stats/histogram.ts";
+import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { BEYOND_MIN } from "../report/estimates.ts";
 
 export interface Evidence {
@@ -77,6 +79,23 @@ export function evidenceOf(
   const groups = Map.groupBy(operations, ({ startedAt }) => Math.floor(startedAt / lengthUs));
   const periods = [...groups.values()].map((group) => periodOf(group, stale));
   return { reach, roundMs, periods };
+}
+
+/**
+ * Returns the share of the puts, from 0 to 1, that an unlucky run of this scenario may lose: the
+ * keys of one node. It is 0 unless the faults can destroy W copies, or stop a node that buffers its
+ * writes.
+ */
+export function shareAtRisk({ scenario, history }: ScenarioOutcome): number {
+  const { config, nodes, faults } = scenario;
+  const isBuffered = config.durability !== "commit";
+  const losesCopies = (fault: Fault): boolean =>
+    mayDestroy(fault) || isBuffered && isInGroup(fault, "outage");
+  const w = history.operations.filter(isWrite)
+    .reduce((least, { options }) => Math.min(least, options.w), config.n);
+  const isAtRisk = faults.filter(recurs).some(losesCopies) ||
+    singleFaults(scenario).filter(losesCopies).length >= (isBuffered ? 1 : w);
+  return isAtRisk ? Math.min(1, config.n / nodes.length) : 0;
 }
 
 function roundMsOf({ config, faults }: Scenario): number {

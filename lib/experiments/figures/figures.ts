@@ -93,13 +93,26 @@ interface Definition {
   readonly isUnreliable: ((sample: Sample) => boolean) | null;
   /**
    * Returns the percentage points by which one additional outage could move a figure that is a
-   * percentage. Only bad cases that come in bursts need it, and `outageChecks` then supplies it.
+   * percentage. Only bad cases that come in bursts need it.
    */
   outage?(sample: Sample): number;
 }
 
 /** The fields that all latencies share. */
 const LATENCY = { kind: "latency", overTime: "value", movedBy: "load", total: null } as const;
+
+/** The fields that all measures of lost writes share. */
+const LOSS = {
+  kind: "loss",
+  overTime: "nothing",
+  movedBy: "faults",
+  lagEffect: null,
+  // A single run has no interval that could show how much other runs may lose.
+  isUnreliable: ({ counts }: Sample): boolean => counts.runs === 1 && counts.shareAtRisk > 0,
+} as const;
+
+/** The number of runs with a loss from which their spread tells how large a loss can be. */
+const LOSSES_SEEN_MIN = 3;
 
 function percentile(percent: number, title: string, label: string): Definition {
   const of: Definition["of"] = ({ tally }) => tally.latency.percentileMs(percent) ?? NaN;
@@ -222,18 +235,15 @@ const DEFINITIONS = {
     lagEffect: "times",
   },
   lost: {
-    kind: "loss",
+    ...LOSS,
     title: "Acknowledged writes lost",
     label: "% of puts lost",
     about: "% of the copies of acknowledged puts that are missing after the faults have healed",
     of: ({ counts }) => 100 * counts.putsLost / counts.puts,
     total: ({ counts }) => counts.puts,
-    // One coincidence of faults loses many puts at once, and a run reports only their sum. So each
-    // run with a loss counts as a single observation.
-    isUnreliable: ({ counts }) => counts.runsAtRisk > 0 && counts.runsWithLoss < BEYOND_MIN,
-    overTime: "nothing",
-    movedBy: "faults",
-    lagEffect: null,
+    // One coincidence of faults loses many puts at once, and most runs may have none.
+    outage: ({ counts: { runs, runsWithLoss, shareAtRisk } }) =>
+      runsWithLoss < Math.min(runs, LOSSES_SEEN_MIN) ? 100 * shareAtRisk / runs ** 2 : 0,
   },
   operations: {
     kind: "count",
@@ -355,6 +365,15 @@ const DEFINITIONS = {
     overTime: "nothing",
     movedBy: "faults",
     lagEffect: "times",
+  },
+  p95: percentile(95, "Latency of the slowest 5%", "95th percentile, ms"),
+  runsWithLoss: {
+    ...LOSS,
+    title: "Runs that lost a write",
+    label: "% of runs with a loss",
+    about: "% of the runs in which an acknowledged put was lost",
+    of: ({ counts }) => counts.puts > 0 ? 100 * counts.runsWithLoss / counts.runs : NaN,
+    total: ({ counts }) => counts.runs,
   },
 } satisfies Record<string, Definition>;
 

@@ -4,13 +4,12 @@
  */
 import { Causality } from "../../simulation/checkers/causality.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
-import { FAULTS } from "../../faults/fault_table.ts";
 import { US_PER_MS } from "../../faults/link_rules.ts";
-import { recurs } from "../../faults/recurrence.ts";
 import type { History, Operation } from "../../simulation/workload/history.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { Tally } from "../workload/tally.ts";
-import { type Evidence, evidenceOf, requestsAtEdge } from "./evidence.ts";
+import { type Evidence, evidenceOf, requestsAtEdge, shareAtRisk } from "./evidence.ts";
+import { staleUnderLastWriter } from "./last_writer.ts";
 import { whyEmpty } from "./timing.ts";
 import { workBetween } from "./work.ts";
 import { quantileOf } from "../../stats/intervals.ts";
@@ -65,8 +64,8 @@ export interface Sample {
 interface Losses {
   readonly puts: number;
   readonly putsLost: number;
-  /** The number of runs that have a recurring fault which can destroy copies. */
-  readonly runsAtRisk: number;
+  /** The sum of the runs' {@link shareAtRisk}. */
+  readonly shareAtRisk: number;
   readonly runsWithLoss: number;
 }
 
@@ -108,8 +107,7 @@ export class MeasuredRun {
     this.operations = measuredOperations(history);
     const causality = new Causality(history);
     this.causality = causality;
-    const misses = findsStale ? staleReads({ history, causality, writes: causality.byKey }) : [];
-    this.stale = new Set(misses.map(({ operations }) => operations?.[0]));
+    this.stale = new Set(findsStale ? staleGetsOf(outcome, causality) : []);
     this.throughputWindow = withFinalStall(
       throughputWindowOf(this.operations, outcome),
       this.operations,
@@ -217,19 +215,27 @@ export class MeasuredRun {
    * loss the faults excuse, and those count as lost too.
    */
   private losses(areWanted: boolean): Losses {
-    const { checks, scenario: { config, nodes, faults } } = this.outcome;
+    const { checks, scenario: { config, nodes } } = this.outcome;
     const check = checks.find(({ name }) => name === "no-lost-write");
     if (check === undefined || !areWanted) {
-      return { puts: NaN, putsLost: NaN, runsAtRisk: NaN, runsWithLoss: NaN };
+      return { puts: NaN, putsLost: NaN, shareAtRisk: NaN, runsWithLoss: NaN };
     }
     const owners = Math.min(config.n, nodes.length);
     const puts = check.examined / owners;
     const excused = check.excusedOperations?.length ?? 0;
     const putsLost = Math.min(puts, check.found / owners + excused);
-    const isAtRisk = faults.filter(recurs)
-      .some(({ kind }) => FAULTS[kind].destroys || config.durability !== "commit");
-    return { puts, putsLost, runsAtRisk: isAtRisk ? 1 : 0, runsWithLoss: putsLost > 0 ? 1 : 0 };
+    const runsWithLoss = putsLost > 0 ? 1 : 0;
+    return { puts, putsLost, shareAtRisk: shareAtRisk(this.outcome), runsWithLoss };
   }
+}
+
+function staleGetsOf(
+  { scenario, history }: ScenarioOutcome,
+  causality: Causality,
+): (number | undefined)[] {
+  if (scenario.config.mode === "lww") return staleUnderLastWriter(history, causality);
+  return staleReads({ history, causality, writes: causality.byKey })
+    .map(({ operations }) => operations?.[0]);
 }
 
 /**

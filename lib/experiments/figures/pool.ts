@@ -71,6 +71,10 @@ class Pool {
     // Runs that have all missed a rare event agree with each other, but do not rule it out. So the
     // interval is at least as wide as the binomial interval of the pooled counts.
     const binomial = shareOf(total * (measured / 100), total);
+    // A share of the runs has no bursts, because the runs are independent.
+    if (figure === "runsWithLoss") {
+      return { measured, low: 100 * binomial.low, high: 100 * binomial.high };
+    }
     const outage = FIGURES[figure].outage?.(this.sample);
     // The rarer outcome comes in bursts, so the interval is widened on its side: downwards for 99%
     // served, and upwards for 1% stale.

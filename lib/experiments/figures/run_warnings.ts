@@ -76,7 +76,10 @@ function hasFailedPreload({ operations, preloaded }: History): boolean {
  * may remove a value at any later time. So from then on, no get of its key counts as stale for
  * lacking a value.
  */
-function staleWarnings({ outcome: { history }, causality, stale }: MeasuredRun): string[] {
+function staleWarnings(
+  { outcome: { scenario, history }, causality, stale }: MeasuredRun,
+): string[] {
+  if (scenario.config.mode === "lww") return [];
   const isOpen = ({ blind, outcome }: Operation): boolean => blind && outcome === "indeterminate";
   const affectedKeys = [...causality.byKey].filter(([, { deletes }]) => deletes.some(isOpen));
   if (affectedKeys.length === 0) return [];
@@ -101,14 +104,13 @@ function hasFound({ checks }: ScenarioOutcome, checker: string): boolean {
 }
 
 /**
- * Warns that `stale` and `lost` may be higher than expected in the modes other than `dvv`. The
- * figures assume that a put replaces only what its client has read. In the mode `lww` it replaces
- * any older value, and with plain vector clocks it may do so too. The older value then counts as
- * lost, and a get that misses it as stale.
+ * Warns that `stale` and `lost` may be higher than expected with plain vector clocks. The figures
+ * assume that a put replaces only what its client has read, but there it may replace more. The
+ * older value then counts as lost, and a get that misses it as stale.
  */
 function modeWarnings({ outcome, stale }: MeasuredRun): string[] {
   const { mode } = outcome.scenario.config;
-  if (mode === "dvv") return [];
+  if (mode !== "vector-clock") return [];
   const figures: string[] = [];
   if (stale.size > 0) figures.push("stale");
   if (hasFound(outcome, "no-lost-write")) figures.push(...LOSSES);

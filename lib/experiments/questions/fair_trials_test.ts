@@ -1,5 +1,6 @@
 /** Tests that the runs of a question are independent trials, and that its points share them. */
 import { deepEqual, equal, ok } from "node:assert/strict";
+import { Run } from "../../simulation/run.ts";
 import { preparePlan } from "../prepare.ts";
 import { runPoint } from "../runner.ts";
 import { readDefinition } from "./definition.ts";
@@ -46,4 +47,23 @@ Deno.test("fair trials: the wait for a round of handoff is drawn for each run", 
   ok(await spreadOf({}) > 500);
   ok(await spreadOf({ randomPhases: false }) < 150);
   equal(readDefinition({ question: "Replayed?" }).scenario({}, 1).randomPhases, true);
+});
+
+Deno.test("fair trials: points send the same keys, although their clients fail over apart", () => {
+  const { points, scenario } = readDefinition({
+    question: "Same keys?",
+    workload: { rate: 200, operations: 300, failover: true, acts: { get: 1, put: 1 } },
+    faults: [{ kind: "crash", everyMs: 200, downMs: 200 }],
+    vary: { quorums: ["3/1/1", "3/3/3"] },
+  });
+  const [few, all] = points.map((point) => {
+    const run = Run.start(scenario(point, 1));
+    run.finish();
+    const [first, again] = [true, false].map((isFirst) =>
+      run.driver.history.operations.filter((each) => !each.healing && !each.repeats === isFirst)
+    );
+    return { sent: first.map(({ key, startedAt }) => [key, startedAt]), failovers: again.length };
+  });
+  ok(all.failovers > few.failovers);
+  deepEqual(few.sent, all.sent);
 });

@@ -29,6 +29,12 @@ export const PRELOADS_AT_ONCE = 16;
 
 interface Client {
   readonly random: SeededRandom;
+  /**
+   * The generator for draws that depend on an answer, such as the node for a failover. With it, two
+   * runs with one seed send the same keys even if their answers differ. Only a scenario with
+   * `randomPhases` has it, so that every other scenario keeps its trace.
+   */
+  readonly reactions: SeededRandom | undefined;
   readonly home: string;
   readonly knows: Map<string, Knowledge>;
 }
@@ -63,7 +69,8 @@ export class Clients {
     for (let index = 0; index < workload.clients; index++) {
       const random = root.child(`client ${index}`);
       const home = pick(random, nodes).id;
-      this.clients.push({ random, home, knows: new Map() });
+      const reactions = scenario.randomPhases && root.child(`reactions ${index}`);
+      this.clients.push({ random, reactions, home, knows: new Map() });
     }
   }
 
@@ -72,6 +79,7 @@ export class Clients {
     copy.clients = this.clients.map((client) => ({
       ...client,
       random: client.random.clone(),
+      reactions: client.reactions?.clone(),
       knows: new Map(client.knows),
     }));
     copy.returned = new Map(this.returned);
@@ -153,8 +161,14 @@ export class Clients {
     if (workload.kind !== "mix" || !workload.readBack || kind !== "put" || outcome !== "ok") {
       return null;
     }
-    const isDue = this.client(client).random.float() < workload.readBack;
-    return isDue ? this.routed(world, client, endedAt, "get", key) : null;
+    const random = this.reactionsOf(client);
+    const isDue = random.float() < workload.readBack;
+    return isDue ? this.routed(world, client, endedAt, "get", key, random) : null;
+  }
+
+  private reactionsOf(index: number): SeededRandom {
+    const { reactions, random } = this.client(index);
+    return reactions ?? random;
   }
 
   private routed(
@@ -163,9 +177,10 @@ export class Clients {
     nowUs: number,
     act: Act,
     key: string,
+    random: SeededRandom = this.client(index).random,
   ): PlannedOperation {
     const { routing, options: choices } = this.mix.workload;
-    const { random, home } = this.client(index);
+    const { home } = this.client(index);
     const options = pick(random, choices);
     let node: string;
     if (routing === "sticky") node = home;
@@ -208,7 +223,7 @@ export class Clients {
     if (others.length === 0) return null;
     return {
       ...planned,
-      node: pick(this.client(ended.client).random, others).id,
+      node: pick(this.reactionsOf(ended.client), others).id,
       repeats: ended.id,
     };
   }
