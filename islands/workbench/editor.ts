@@ -19,7 +19,7 @@ import { flattened, type Question, without } from "./question.ts";
 import { changesOf, describeSide } from "./settings.ts";
 import type { Engine } from "./worker/check.ts";
 import type { DropError, ReadOptions } from "./worker/dropped.ts";
-import type { Remedy } from "./worker/hints.ts";
+import type { Remedy } from "../../lib/experiments/judge/hints.ts";
 
 /** How long typing must pause before the question is checked and added to the history. */
 const TYPING_MS = 400;

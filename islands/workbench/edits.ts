@@ -2,7 +2,7 @@
  * Parses the text of a control, and writes its values into the question, adjusting related fields.
  */
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
-import type { Value } from "../../lib/experiments/questions/varied.ts";
+import { type Value, valueAt } from "../../lib/experiments/questions/varied.ts";
 import { durationMs } from "../../lib/random/duration.ts";
 import type { Control } from "./control.ts";
 import { QUORUMS } from "./controls.ts";
@@ -12,7 +12,6 @@ import {
   objectOf,
   parentOf,
   type Question,
-  valueAt,
   valuesAt,
   variedOf,
   withField,

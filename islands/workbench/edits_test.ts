@@ -1,3 +1,4 @@
+import { valueAt } from "../../lib/experiments/questions/varied.ts";
 import assert from "node:assert/strict";
 import { readDefinition } from "../../lib/experiments/questions/definition.ts";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
@@ -10,7 +11,7 @@ import { DELAY } from "./delay.ts";
 import { suggestionsOf, valuesIn, withValues } from "./edits.ts";
 import { FAULT_MENU, withFault, withoutFault } from "./fault_menu.ts";
 import { withAxis, withFigures, withLogAxes, withOperation } from "./plot_choice.ts";
-import { flattened, valueAt } from "./question.ts";
+import { flattened } from "./question.ts";
 import { check } from "./worker/check.ts";
 
 function controlsIn(question) {

@@ -1,9 +1,9 @@
 /** Reads and edits the question's `plots` as two choices: the figures to plot, and the x axis. */
-import { labelOf, stepsOf } from "../../lib/experiments/questions/varied.ts";
+import { labelOf, plainPath, stepsOf } from "../../lib/experiments/questions/varied.ts";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import { FIGURES, isFigure } from "../../lib/experiments/figures/figures.ts";
 import { listed, shorten } from "../../lib/text/format.ts";
-import { listOf, plainPath, type Question, variedOf, without } from "./question.ts";
+import { listOf, type Question, variedOf, without } from "./question.ts";
 
 /** The latency distribution. The user selects it like a figure, but its plot has its own x axis. */
 export const DISTRIBUTION = "distribution";

@@ -3,7 +3,13 @@
  * experiment's file, and the workbench's only description of a run. It may be malformed in any way
  * while the user edits it, so no function here relies on its structure.
  */
-import { stepsOf, type Value, withValue } from "../../lib/experiments/questions/varied.ts";
+import {
+  plainPath,
+  stepsOf,
+  type Value,
+  valueAt,
+  withValue,
+} from "../../lib/experiments/questions/varied.ts";
 
 export type Question = Readonly<Record<string, unknown>>;
 
@@ -19,15 +25,6 @@ export function without(object: unknown, ...names: readonly string[]): Question 
   return Object.fromEntries(
     Object.entries(objectOf(object)).filter(([name]) => !names.includes(name)),
   );
-}
-
-export function valueAt(root: unknown, path: string): unknown {
-  return stepsOf(path).reduce((value, step) => objectOf(value)[step], root);
-}
-
-/** Normalises a path: for example, `cluster.faults.0.atMs` becomes `faults[0].atMs`. */
-export function plainPath(path: string): string {
-  return stepsOf(path).join(".").replaceAll(/\.(\d+)(?=\.|$)/g, "[$1]");
 }
 
 /**

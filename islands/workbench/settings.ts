@@ -3,13 +3,13 @@
  */
 import { rounded } from "../../lib/experiments/experiment.ts";
 import { FIGURES, isFigure } from "../../lib/experiments/figures/figures.ts";
-import type { Value } from "../../lib/experiments/questions/varied.ts";
+import { type Value, valueAt } from "../../lib/experiments/questions/varied.ts";
 import { formatCount, shorten } from "../../lib/text/format.ts";
 import { type Control, wordOf } from "./control.ts";
 import { FIXED_CONTROLS, OPERATION_LABELS } from "./controls.ts";
 import { DELAY_PATH, describeDelay } from "./delay.ts";
 import { faultGroups } from "./fault_controls.ts";
-import { listOf, objectOf, type Question, valueAt, valuesAt, variedOf } from "./question.ts";
+import { listOf, objectOf, type Question, valuesAt, variedOf } from "./question.ts";
 
 interface Setting {
   readonly path: string;

@@ -2,11 +2,11 @@
 import type { JSX } from "preact";
 import { useId, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
-import type { Value } from "../../../lib/experiments/questions/varied.ts";
+import { type Value, valueAt } from "../../../lib/experiments/questions/varied.ts";
 import { type Control, shownValues, wordOf } from "../control.ts";
 import type { Editor } from "../editor.ts";
 import { pairedValues, suggestionsOf } from "../edits.ts";
-import { valueAt, valuesAt } from "../question.ts";
+import { valuesAt } from "../question.ts";
 import type { Mistake } from "../worker/check.ts";
 
 interface ControlProps {

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
 import type { Editor } from "../editor.ts";
 import { withLabels } from "../settings.ts";
-import type { Hint } from "../worker/hints.ts";
+import type { Hint } from "../../../lib/experiments/judge/hints.ts";
 
 export function Hints({ editor }: { readonly editor: Editor }): JSX.Element {
   const { bench } = editor;

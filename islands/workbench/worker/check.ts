@@ -1,6 +1,7 @@
 /**
  * Validates a question with the command line's parser, and estimates what running it would take.
  */
+import { plainPath, valueAt } from "../../../lib/experiments/questions/varied.ts";
 import {
   concernsOf,
   customExperiment,
@@ -27,10 +28,10 @@ import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import type { LoadTimes } from "../fault_menu.ts";
 import { isListUnused, listWarning } from "../listed_nodes.ts";
 import type { LogAxes } from "../plot_choice.ts";
-import { flattened, plainPath, type Question, valueAt, without } from "../question.ts";
-import { type Hint, hintsOf, ParsedQuestion } from "./hints.ts";
+import { flattened, type Question, without } from "../question.ts";
+import { type Hint, hintsOf, ParsedQuestion } from "../../../lib/experiments/judge/hints.ts";
 import { controlNotes, repeatedDefaults } from "./in_force.ts";
-import { withRemedy } from "./warnings.ts";
+import { withRemedy } from "../../../lib/experiments/judge/warnings.ts";
 import { withReadableDelays } from "./readable_delays.ts";
 
 export type Engine = Definition["engine"];

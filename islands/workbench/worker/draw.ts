@@ -43,9 +43,9 @@ import { DISTRIBUTION, figuresOf } from "../plot_choice.ts";
 import { flattened, listOf, type Question } from "../question.ts";
 import { changesOf, describeSide, withLabels } from "../settings.ts";
 import type { Checked } from "./check.ts";
-import { flatHints } from "./flat.ts";
-import { type Hint, ParsedQuestion } from "./hints.ts";
-import { withoutExpectedWarnings, withRemedy } from "./warnings.ts";
+import { flatHints } from "../../../lib/experiments/judge/flat.ts";
+import { type Hint, ParsedQuestion } from "../../../lib/experiments/judge/hints.ts";
+import { withoutExpectedWarnings, withRemedy } from "../../../lib/experiments/judge/warnings.ts";
 import { withReadableDelays } from "./readable_delays.ts";
 
 /**

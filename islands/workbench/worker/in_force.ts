@@ -2,6 +2,7 @@
  * Works out what a question's settings amount to: which ones equal their defaults, and what their
  * numbers imply.
  */
+import { valueAt } from "../../../lib/experiments/questions/varied.ts";
 import { requestsPerSecondOf } from "../../../lib/choose/load.ts";
 import { ParameterError } from "../../../lib/config/parameters.ts";
 import { rounded } from "../../../lib/experiments/experiment.ts";
@@ -12,7 +13,6 @@ import { DELAY_PATH, delayNote } from "../delay.ts";
 import {
   flattened,
   type Question,
-  valueAt,
   variedOf,
   without,
   withoutField,

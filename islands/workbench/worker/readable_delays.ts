@@ -6,9 +6,9 @@ import { Fields } from "../../../lib/config/fields.ts";
 import type { Row } from "../../../lib/experiments/experiment.ts";
 import type { Definition } from "../../../lib/experiments/questions/definition.ts";
 import { readPlots } from "../../../lib/experiments/questions/plots.ts";
-import { combinations, type Value } from "../../../lib/experiments/questions/varied.ts";
+import { combinations, plainPath, type Value } from "../../../lib/experiments/questions/varied.ts";
 import { DELAY_PATH, describeDelay, partsOf } from "../delay.ts";
-import { plainPath, type Question } from "../question.ts";
+import { type Question } from "../question.ts";
 
 interface ReadableDelays {
   /**

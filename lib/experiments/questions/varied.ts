@@ -100,6 +100,17 @@ const LABELS = new Map([
   ["stepsPerSecond", "steps a second"],
 ]);
 
+export function valueAt(root: unknown, path: string): unknown {
+  const inside = (value: unknown, step: string): unknown =>
+    typeof value === "object" && value !== null ? Reflect.get(value, step) : undefined;
+  return stepsOf(path).reduce(inside, root);
+}
+
+/** Normalises a path: for example, `cluster.faults.0.atMs` becomes `faults[0].atMs`. */
+export function plainPath(path: string): string {
+  return stepsOf(path).join(".").replaceAll(/\.(\d+)(?=\.|$)/g, "[$1]");
+}
+
 export function labelOf(column: string): string {
   return LABELS.get(column) ?? column;
 }

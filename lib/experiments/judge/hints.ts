@@ -2,25 +2,21 @@
  * Finds, before a run, the reasons why a question may not measure what it seems to ask. Each
  * becomes a *hint*, which here means advice for the user and has nothing to do with hinted handoff.
  */
-import {
-  type Figure,
-  type FigureKind,
-  figuresWhere,
-} from "../../../lib/experiments/figures/figures.ts";
-import type { Definition } from "../../../lib/experiments/questions/definition.ts";
-import { plottedFigures } from "../../../lib/experiments/questions/summary.ts";
-import type { Value } from "../../../lib/experiments/questions/varied.ts";
-import { kindsWith } from "../../../lib/faults/fault_table.ts";
-import { isStopped } from "../../../lib/faults/fault_traits.ts";
-import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
-import { formatCount, plural } from "../../../lib/text/format.ts";
-import type { FaultName } from "../fault_menu.ts";
+import { type Figure, type FigureKind, figuresWhere } from "../figures/figures.ts";
+import type { Definition } from "../questions/definition.ts";
+import { plottedFigures } from "../questions/summary.ts";
+import type { Value } from "../questions/varied.ts";
+import { kindsWith } from "../../faults/fault_table.ts";
+import { isStopped } from "../../faults/fault_traits.ts";
+import type { Scenario } from "../../simulation/scenario/scenario.ts";
+import { formatCount, plural } from "../../text/format.ts";
 
 export interface Remedy {
   readonly label: string;
   /** The values to give to fields, by path. An empty list restores a field's default. */
   readonly set?: Readonly<Record<string, readonly Value[]>>;
-  readonly fault?: FaultName;
+  /** A fault to add, by its name in the workbench's menu. */
+  readonly fault?: "Random crashes" | "A node is lost and replaced";
 }
 
 export interface Hint {

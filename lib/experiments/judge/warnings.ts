@@ -2,22 +2,20 @@
  * Prepares a run's warnings for the workbench: drops expected ones, and adds a remedy where a
  * setting can fix one.
  */
-import { GIVE_A_RATE } from "../../../lib/experiments/figures/exposure.ts";
+import { GIVE_A_RATE } from "../figures/exposure.ts";
 import {
   CUT_SHORT,
   DURING_PRELOAD,
   NEVER_BEGAN,
   OVER_TOO_SOON,
-} from "../../../lib/experiments/figures/fault_warnings.ts";
-import { figuresWhere } from "../../../lib/experiments/figures/figures.ts";
-import { NOT_TIMED } from "../../../lib/experiments/figures/timing.ts";
-import type { Value } from "../../../lib/experiments/questions/varied.ts";
-import type { Result } from "../../../lib/experiments/report/result.ts";
-import { endOf, type Fault } from "../../../lib/faults/faults.ts";
-import { forAllMessages, FORWARDS_FORGOTTEN } from "../../../lib/random/latency.ts";
-import { OPERATIONS_MAX } from "../../../lib/simulation/workload/workload_plan.ts";
-import { DELAY_PATH } from "../delay.ts";
-import { valueAt } from "../question.ts";
+} from "../figures/fault_warnings.ts";
+import { figuresWhere } from "../figures/figures.ts";
+import { NOT_TIMED } from "../figures/timing.ts";
+import { type Value, valueAt } from "../questions/varied.ts";
+import type { Result } from "../report/result.ts";
+import { endOf, type Fault } from "../../faults/faults.ts";
+import { forAllMessages, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
+import { OPERATIONS_MAX } from "../../simulation/workload/workload_plan.ts";
 import type { Hint, ParsedQuestion, Remedy } from "./hints.ts";
 
 const HOUR_MS = 3_600_000;
@@ -79,7 +77,7 @@ export function withRemedy(text: string, parsed: ParsedQuestion): Hint {
       remedyChanging(
         parsed,
         "Delay every message",
-        [DELAY_PATH],
+        ["network.latency"],
         (spec) => forAllMessages(`${spec}`),
       ),
     ],

@@ -2,15 +2,14 @@
  * Explains flat curves: makes a hint for each varied setting that has no significant effect on any
  * figure shown, with the likely cause.
  */
-import type { Row } from "../../../lib/experiments/experiment.ts";
-import { type Figure, FIGURES } from "../../../lib/experiments/figures/figures.ts";
-import { type Definition, RUNS_MAX } from "../../../lib/experiments/questions/definition.ts";
-import { tabledFigures } from "../../../lib/experiments/questions/summary.ts";
-import type { Varied } from "../../../lib/experiments/questions/varied.ts";
-import { chanceOfDifference, type Estimate } from "../../../lib/stats/intervals.ts";
-import { formatCount } from "../../../lib/text/format.ts";
-import { RUNS } from "../plot_choice.ts";
-import { plainPath } from "../question.ts";
+import type { Row } from "../experiment.ts";
+import { type Figure, FIGURES } from "../figures/figures.ts";
+import { type Definition, RUNS_MAX } from "../questions/definition.ts";
+import { tabledFigures } from "../questions/summary.ts";
+import { plainPath, type Varied } from "../questions/varied.ts";
+import { chanceOfDifference, type Estimate } from "../../stats/intervals.ts";
+import { formatCount } from "../../text/format.ts";
+import { STATED_RUNS } from "../questions/from_scenario.ts";
 import {
   bandwidthHint,
   capacityHint,
@@ -72,7 +71,7 @@ export function flatHints(
 
 const ONE_RUN: Hint = {
   text: "Each point has one run and no interval, so a difference may be chance.",
-  remedy: { label: `Make ${RUNS} runs`, set: { runs: [RUNS] } },
+  remedy: { label: `Make ${STATED_RUNS} runs`, set: { runs: [STATED_RUNS] } },
 };
 
 /**
