@@ -36,6 +36,7 @@ export class LiveWork {
       repairBytes: sum((status) => bytesOf(status, isRepair)),
       hints: sum(({ counters }) => counters.hintsStored),
       steps: this.nodes.map((node) => sum(({ id, work }) => id === node ? work?.steps ?? NaN : 0)),
+      busyUs: [],
     });
   }
 

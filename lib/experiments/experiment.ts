@@ -154,6 +154,15 @@ interface Evidence<V> {
   readonly series: Series;
 }
 
+/** The parts of a result that are judged. `Result` explains the two lists of warnings. */
+export interface Judged extends Omit<Evidence<never>, "values"> {
+  readonly warnings?: readonly string[] | undefined;
+  readonly allWarnings?: readonly string[] | undefined;
+}
+
+/** What a reader of a result must know. A note explains the figures, and a warning doubts them. */
+export type Judgement = Readonly<Record<"warnings" | "notes", string[]>>;
+
 /**
  * An experiment restated as the content of a question file, or a sentence that says why no question
  * file can express it.
@@ -232,6 +241,8 @@ interface Definition<P extends Parameters, Point> {
    * If the run was stopped early, `rows` has only some of the rows, but at least one.
    */
   answer?(rows: readonly Row[], values: Values<P>, series: Series): string;
+  /** Chooses the warnings to show, and adds what only the whole result can tell. */
+  readonly judge?: ((result: Judged) => Judgement) | undefined;
   summary?(rows: readonly Row[], values: Values<P>, series: Series): readonly SummaryPart[];
   /**
    * Restates the experiment's load as a question that the workbench can open. The question's

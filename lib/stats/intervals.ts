@@ -41,23 +41,24 @@ function studentFactor(degreesOfFreedom: number): number {
 }
 
 /**
- * Returns the two-sided p-value of the difference between two figures, each estimated from `runs`
- * runs. An interval may reach further on one side, so each standard error is taken from the side
- * that faces the other figure.
+ * Returns the two-sided p-value of a difference between two figures, by Student's paired test.
+ * `differences` has that difference in each single run. With fewer than two runs, the result is 1.
  */
-export function chanceOfDifference(lower: Estimate, higher: Estimate, runs: number): number {
-  const error = Math.hypot(lower.high - lower.measured, higher.measured - higher.low) /
-    studentFactor(runs - 1);
-  const degreesOfFreedom = 2 * (runs - 1);
-  // For even degrees of freedom, Student's distribution is a finite series in this angle.
-  const angle = Math.atan2(higher.measured - lower.measured, error * Math.sqrt(degreesOfFreedom));
+export function chanceOfDifference(difference: number, differences: readonly number[]): number {
+  const degreesOfFreedom = differences.length - 1;
+  if (degreesOfFreedom < 1) return 1;
+  const error = (overRuns(difference, differences).high - difference) /
+    studentFactor(degreesOfFreedom);
+  // Student's distribution is a finite series in this angle (Abramowitz and Stegun, 26.7.3 and 4).
+  const angle = Math.atan2(Math.abs(difference), error * Math.sqrt(degreesOfFreedom));
+  const odd = degreesOfFreedom % 2;
   let sum = 0;
-  let term = Math.sin(angle);
-  for (let i = 2; i <= degreesOfFreedom; i += 2) {
+  let term = Math.sin(angle) * Math.cos(angle) ** odd;
+  for (let i = 2 + odd; i <= degreesOfFreedom; i += 2) {
     sum += term;
     term *= Math.cos(angle) ** 2 * (i - 1) / i;
   }
-  return 1 - sum;
+  return 1 - (odd ? 2 * (angle + sum) / Math.PI : sum);
 }
 
 /**

@@ -3,7 +3,6 @@
  */
 import { plainPath, valueAt } from "../../../lib/experiments/questions/varied.ts";
 import {
-  concernsOf,
   customExperiment,
   memoryOf,
 } from "../../../lib/experiments/questions/custom_experiment.ts";
@@ -48,10 +47,7 @@ export interface Checked {
    * result rows.
    */
   readonly key: string;
-  /**
-   * The names of the optional series and warnings that a run must compute for this question's
-   * plots.
-   */
+  /** The names of the optional series that a run must compute for this question's plots. */
   readonly extras: readonly string[];
   readonly pointCount: number;
   readonly runCount: number;
@@ -107,10 +103,7 @@ export function check(question: Question): Checked | Mistake {
     return (engine === "live" ? whyNotLive(scenario, plan.definition) : null) ?? {
       plan,
       key: JSON.stringify(without(question, "question", "title", "reading", "plots", "engine")),
-      extras: [
-        ...plots.map(({ from }) => from).filter((from) => from !== "rows" && from !== "all"),
-        ...concernsOf(definition),
-      ],
+      extras: plots.map(({ from }) => from).filter((from) => from !== "rows" && from !== "all"),
       pointCount: points.length,
       runCount: definition.runs,
       workers,

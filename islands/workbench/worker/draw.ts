@@ -13,16 +13,13 @@ import {
   type Row,
 } from "../../../lib/experiments/experiment.ts";
 import { FIGURES } from "../../../lib/experiments/figures/figures.ts";
-import {
-  concernsOf,
-  customExperiment,
-} from "../../../lib/experiments/questions/custom_experiment.ts";
+import { customExperiment } from "../../../lib/experiments/questions/custom_experiment.ts";
 import { type Definition, readDefinition } from "../../../lib/experiments/questions/definition.ts";
 import {
   answerSentence,
   plottedFigures,
-  plottedRows,
   tabledFigures,
+  tabledRows,
 } from "../../../lib/experiments/questions/summary.ts";
 import { labelOf } from "../../../lib/experiments/questions/varied.ts";
 import { legendOf, readable } from "../../../lib/experiments/report/estimates.ts";
@@ -43,9 +40,9 @@ import { DISTRIBUTION, figuresOf } from "../plot_choice.ts";
 import { flattened, listOf, type Question } from "../question.ts";
 import { changesOf, describeSide, withLabels } from "../settings.ts";
 import type { Checked } from "./check.ts";
-import { flatHints } from "../../../lib/experiments/judge/flat.ts";
+import { judge, judgementOf } from "../../../lib/experiments/judge/judge.ts";
+import { ONE_RUN } from "../../../lib/experiments/judge/flat.ts";
 import { type Hint, ParsedQuestion } from "../../../lib/experiments/judge/hints.ts";
-import { withoutExpectedWarnings, withRemedy } from "../../../lib/experiments/judge/warnings.ts";
 import { withReadableDelays } from "./readable_delays.ts";
 
 /**
@@ -68,6 +65,7 @@ interface PreparedResult {
   readonly definition: Definition;
   readonly result: Result & Drawn;
   readonly answer: string;
+  readonly findings: readonly Hint[];
   /**
    * The rows of the CSV file: those for each kind of operation, then those for all operations
    * together.
@@ -92,8 +90,7 @@ export interface Drawing extends Pick<Result, "engine" | "checks"> {
    * The summary of the kept result, and how its question differs. Null if no kept result is drawn.
    */
   readonly keptSummary: string | null;
-  readonly warnings: readonly string[];
-  /** Hints on varied settings that have no effect, then the run's warnings with their remedies. */
+  /** The findings of the judge, with their remedies. */
   readonly hints: readonly Hint[];
   /**
    * One table for each kind of operation, as the original has, and one for all operations together.
@@ -137,27 +134,26 @@ export function draw(
   const hasPublished = isOriginal(parsed.definition);
   const published = hasPublished && withPublished ? publishedRows(definition) : [];
   const rows = [
-    ...all.flatMap((each) => tabledRows(definition, each.result, ENGINE_WORDS[each.result.engine])),
-    ...kept ? tabledRows(definition, kept.result, "kept") : [],
+    ...all.flatMap((each) =>
+      rowsForTables(definition, each.result, ENGINE_WORDS[each.result.engine])
+    ),
+    ...kept ? rowsForTables(definition, kept.result, "kept") : [],
   ];
   const hasZeros = all.some(({ result: { series } }) =>
     plots.some(({ from }) => series[from]?.some(({ ms }) => ms === 0))
   );
   const legend = legendOf(rows.map((row) => readable(row, plottedFigures(plots))));
-  const warnings = [...new Set(all.flatMap(({ result }) => result.warnings ?? []))];
-  const { done, total } = result.environment.points;
+  const findings = new Map(
+    all.flatMap(({ findings }) => findings).map((each) => [each.text, each]),
+  );
   // The opening question reproduces a published table that had one run, so it gets no hint to make
   // more runs.
-  const isJudged = done === total && !(hasOriginalSetup(main.question) && definition.runs === 1);
+  if (hasOriginalSetup(main.question)) findings.delete(ONE_RUN.text);
   return {
     engine: result.engine,
     answer: main.answer,
-    keptSummary: beside && kept && keptSentence(kept, main, beside.plan),
-    warnings,
-    hints: [
-      ...isJudged ? flatHints(parsed, definition, plottedRows(plots, result)) : [],
-      ...warnings.map((text) => withRemedy(text, parsed)),
-    ],
+    keptSummary: kept && keptSentence(kept, main),
+    hints: [...findings.values()],
     checks: result.checks,
     notChecked: definition.checks.length > 0 ? result.notChecked ?? [] : [],
     tables: tablesOf(definition, kept?.definition, [...rows, ...published]),
@@ -197,24 +193,29 @@ function prepareResult(
   measured: Measured,
 ): PreparedResult {
   const file = JSON.parse(text);
-  const parsed = new ParsedQuestion(readDefinition(file));
   const experiment = customExperiment(file);
-  const raw = withoutExpectedWarnings(resultFrom(measured, experiment, seed), parsed);
+  const raw = resultFrom(measured, experiment, seed);
+  const parsed = new ParsedQuestion(readDefinition(file), raw.engine);
+  // A run on real processes was judged when it ended, but the page may plot other figures since.
+  const findings = judge(parsed, raw);
   const { definition, rowsOf } = withReadableDelays(parsed.definition, file);
   const series = Object.entries(raw.series).map(([name, rows]) => [name, rowsOf(rows)]);
   const question = flattened({ ...file, seed });
   const result = {
     ...raw,
+    warnings: judgementOf(findings).warnings,
     rows: rowsOf(raw.rows),
     series: Object.fromEntries(series),
     reworded: (warning: string) => withLabels(warning, question),
   };
+  const answer = (): string => answerSentence(definition, result);
   return {
     question,
     parsed,
     definition,
     result,
-    answer: answerOf({ ...experiment, answer: () => answerSentence(definition, result) }, result),
+    answer: answerOf({ ...experiment, answer, judge: undefined }, result),
+    findings,
     savedRows: [...raw.rows, ...raw.series.all ?? []],
   };
 }
@@ -252,12 +253,7 @@ function plotsOf(
   return { ...page, plots: [...views, ...keptViews] };
 }
 
-function keptSentence(
-  kept: PreparedResult,
-  main: PreparedResult,
-  keptPlan: Checked["plan"],
-): string {
-  const checked = concernsOf(readDefinition(JSON.parse(keptPlan.definition)));
+function keptSentence(kept: PreparedResult, main: PreparedResult): string {
   const changes = changesOf(kept.question, main.question);
   const from = describeSide(changes, "from");
   const to = describeSide(changes, "to");
@@ -270,8 +266,10 @@ function keptSentence(
     ...changedFiles(kept.question, main.question).map((name) =>
       `The kept one has another version of ${name}.`
     ),
-    concernsOf(main.definition).some((concern) => !checked.includes(concern)) &&
-    "The kept one was not run for these figures, so it may lack their warnings.",
+    ...kept.findings.filter(({ text, isNote }) =>
+      !isNote && !main.findings.some((each) => each.text === text)
+    )
+      .map(({ text }) => withLabels(text, kept.question)),
     kept.definition.runs === 1 && "The kept one has a single run, so a difference may be chance.",
   ].filter(Boolean).join(" ");
 }
@@ -280,8 +278,8 @@ function keptSentence(
  * Returns the rows for the tables: the plotted rows, and their totals if they cover several kinds
  * of operation.
  */
-function tabledRows({ plots }: Definition, result: Result, source: string): Row[] {
-  const rows = plottedRows(plots, result);
+function rowsForTables({ plots }: Definition, result: Result, source: string): Row[] {
+  const rows = tabledRows(plots, result);
   const isSplit = new Set(rows.map(({ operation }) => operation)).size > 1;
   return [...new Set([...rows, ...isSplit ? result.series.all ?? [] : []])]
     .map((row) => ({ ...row, source }));

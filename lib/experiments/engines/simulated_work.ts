@@ -75,7 +75,9 @@ export class SimulatedWork implements Tracer {
   read(atUs: number = this.run.simulation.now + 1): void {
     const { machines, processes } = this.run.simulation;
     const hints = processes.observations.get("hint-stored") ?? 0;
-    this.readings.push({ atUs, ...this.traffic, hints, steps: machines.map(({ work }) => work) });
+    const steps = machines.map(({ work }) => work);
+    const busyUs = machines.map((each) => each.busyUs - Math.max(0, each.freeAt - atUs));
+    this.readings.push({ atUs, ...this.traffic, hints, steps, busyUs });
   }
 
   end(): WorkReading[] {

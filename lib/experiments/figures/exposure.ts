@@ -35,8 +35,9 @@ export interface Exposure {
   readonly leftOut: readonly string[];
 }
 
-/** The advice at the end of two warnings. The workbench recognises those warnings by this text. */
+/** The advice at the end of two warnings. The judge recognises those warnings by this text. */
 export const GIVE_A_RATE = "give the workload a rate";
+export const LOADS_DIFFER = "loads differ in length";
 
 /**
  * The warning about coordinated omission needs at least this many requests to be expected during
@@ -209,6 +210,6 @@ export function exposureWarnings(rows: readonly Row[] = []): string[] {
   };
   if (!differs("loadMs") || !differs("during")) return [];
   return [
-    "The points' loads differ in length, so a fault meets more requests in some, and that alone moves their figures: plot against time, or let the fault last from 0 to the end.",
+    `The points' ${LOADS_DIFFER}, so a fault meets more requests in some, and that alone moves their figures: plot against time, or let the fault last from 0 to the end.`,
   ];
 }

@@ -8,7 +8,6 @@ import { ANY_NODE, type Fault, type HoldFault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs } from "../../faults/recurrence.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
-import type { Concern } from "./concerns.ts";
 import type { MeasuredRun } from "./measured_run.ts";
 import { faultEnds } from "./recovery_timer.ts";
 import { NOT_TIMED } from "./timing.ts";
@@ -19,26 +18,24 @@ import { NOT_TIMED } from "./timing.ts";
  */
 const OCCURRENCES_MIN = 10;
 
-/** Parts of the texts of warnings. The workbench recognises the warnings by these four phrases. */
+/** Parts of the texts of warnings. The judge recognises the warnings by these phrases. */
 export const NEVER_BEGAN = "never began, as the load was over by then";
 export const CUT_SHORT = "was cut short when the load ended";
 export const OVER_TOO_SOON = "was over before the measured load began";
+export const AFTER_REQUESTS = "began after the last request";
+export const AMONG_REQUESTS = "while requests are sent";
+export const AFTER_LOAD = "went on after the load";
 export const DURING_PRELOAD = "began during the preload";
 
 /** Returns all warnings about the faults of one run. `runs` is the number of runs of its point. */
-export function faultWarnings(
-  run: MeasuredRun,
-  runs: number,
-  concerns: readonly Concern[],
-): string[] {
+export function faultWarnings(run: MeasuredRun, runs: number): string[] {
   return [
-    ...scheduleWarnings(run, runs, concerns.includes("requests")),
+    ...scheduleWarnings(run, runs),
     ...preloadWarnings(run.outcome),
     ...cacheWarnings(run.outcome),
     ...changeWarnings(run.outcome),
     ...holdWarnings(run.outcome),
-    ...concerns.includes("recoverMs") ? earlierFaultWarnings(run.outcome) : [],
-    ...roundWarnings(run.outcome, concerns),
+    ...earlierFaultWarnings(run.outcome),
   ];
 }
 
@@ -62,32 +59,34 @@ function isOccurrenceOf(fault: HoldFault, hold: HoldFault): boolean {
 
 /**
  * Warns of faults that came too early, too late or too seldom for the load, or were cut short by
- * its end. With `needsRequests`, a fault must begin before the last request has ended, as the
- * clients' figures require. Repairs and losses can also be measured on an idle cluster.
+ * its end.
  */
 function scheduleWarnings(
   { outcome, idleFromUs }: MeasuredRun,
   runs: number,
-  needsRequests: boolean,
 ): string[] {
   const { scenario: { workload, faults }, history, healedAtUs } = outcome;
   const endMsOf = faultEnds(faults);
   const fromMs = history.measuredFrom / US_PER_MS;
-  const toMs = Math.min(healedAtUs, needsRequests ? idleFromUs : Infinity) / US_PER_MS;
+  const toMs = Math.min(healedAtUs, idleFromUs) / US_PER_MS;
   return faults.flatMap((fault, i) => {
     if (usOf(fault.atMs) > healedAtUs) {
       return `faults[${i}] ${NEVER_BEGAN}`;
     }
     if (!recurs(fault)) {
       const endUs = usOf(endMsOf(fault));
-      if (endUs > healedAtUs) return `faults[${i}] ${cutShortText(fault)}`;
-      if (fault.atMs > toMs) return `faults[${i}] began after the last request: lengthen the load`;
+      const late = fault.atMs > toMs ? [`faults[${i}] ${AFTER_REQUESTS}: lengthen the load`] : [];
+      if (endUs > healedAtUs) return [...late, `faults[${i}] ${cutShortText(fault)}`];
+      if (late.length > 0) return late;
       if (!("preload" in workload) || endUs >= history.measuredFrom) return [];
       return earlyWarnings(`faults[${i}]`, fault, outcome);
     }
-    const expected = runs * (toMs - Math.max(fromMs, fault.atMs)) / (fault.everyMs as number);
-    if (expected >= OCCURRENCES_MIN) return [];
-    return `faults[${i}] is due fewer than ${OCCURRENCES_MIN} times, too seldom to tell its effect: lengthen the load`;
+    // Repairs and losses can also be measured on an idle cluster, after the last request.
+    const isSeldomUntil = (ms: number): boolean =>
+      runs * (ms - Math.max(fromMs, fault.atMs)) / (fault.everyMs as number) < OCCURRENCES_MIN;
+    if (!isSeldomUntil(toMs)) return [];
+    const when = isSeldomUntil(healedAtUs / US_PER_MS) ? "" : ` ${AMONG_REQUESTS}`;
+    return `faults[${i}] is due fewer than ${OCCURRENCES_MIN} times${when}, too seldom to tell its effect: lengthen the load`;
   });
 }
 
@@ -158,46 +157,8 @@ function changeWarnings({ scenario, healedAtUs, work, recovery }: ScenarioOutcom
   if (change === undefined || !outlastsCounting) return [];
   const name = `faults[${scenario.faults.indexOf(change)}] (${change.kind})`;
   return [
-    `${name} went on after the load, and only recoverMs includes all of it: to count its traffic, set endWhenIdle to false and durationMs beyond the recovery`,
+    `${name} ${AFTER_LOAD}, and only recoverMs includes all of it: to count its traffic, set endWhenIdle to false and durationMs beyond the recovery`,
   ];
-}
-
-/**
- * Warns if a repair time mostly measures the wait for the next round of handoff or anti-entropy.
- * All nodes start together, so the rounds come at the same times with every seed. A fault that ends
- * later then waits less for the same round, and more runs do not average that out.
- */
-function roundWarnings(
-  { scenario: { config, nodes, faults }, recovery, convergence }: ScenarioOutcome,
-  concerns: readonly Concern[],
-): string[] {
-  const handoffMs = config.hintedHandoff ? config.handoffIntervalMs : 0;
-  const roundMs = Math.max(handoffMs, config.antiEntropyIntervalMs);
-  // Anti-entropy may need one round for each peer. If the repair takes longer than all those
-  // rounds, the wait for a round matters little, and no warning is needed.
-  const allRoundsMs = roundMs * (nodes.length + 1);
-  const endMsOf = faultEnds(faults);
-  const last = faults.toSorted((a, b) => endMsOf(a) - endMsOf(b)).at(-1);
-  if (last === undefined || movesData(last)) return [];
-  const why = "as repairs wait for rounds that come at the same times in every run";
-  const warnings: string[] = [];
-  const hasFixedEnd = !faults.some(recurs);
-  const recoveryWaited = recovery.ms > 0 && recovery.ms < allRoundsMs;
-  if (concerns.includes("recoverMs") && hasFixedEnd && recoveryWaited) {
-    const name = `faults[${faults.indexOf(last)}]`;
-    warnings.push(
-      `recoverMs depends on when the last fault ends, ${why}: vary ${name}.atMs to see how much`,
-    );
-  }
-  // A `convergeMs` far below one round has not waited for a round. It is only the time that the
-  // last puts took to reach all owners.
-  const convergenceWaited = convergence.ms > roundMs / 10 && convergence.ms < allRoundsMs;
-  if (concerns.includes("convergeMs") && convergenceWaited) {
-    warnings.push(
-      `convergeMs depends on when the load ends, ${why}: vary its length to see how much`,
-    );
-  }
-  return warnings;
 }
 
 /**

@@ -406,6 +406,21 @@ export function valueOf(figure: Figure, sample: Sample): number {
   return overTime === "rate" ? of(sample) / (sample.spanSeconds ?? 1) : of(sample);
 }
 
+/** Returns true if the clients measure the figure, while they send their requests. */
+export function isOfRequests(figure: Figure): boolean {
+  const { kind, scope } = FIGURES[figure];
+  return scope !== "cluster" && kind !== "loss";
+}
+
+/**
+ * Returns the figure that a warning of a result is about, or null if it is not about one figure.
+ * Such a warning starts with the figure's name, as in "At 1 of 2 points, stale may be too low".
+ */
+export function subjectOf(warning: string): Figure | null {
+  const [, subject = ""] = /^At [^,]+, (\w+)/.exec(warning) ?? [];
+  return isFigure(subject) ? subject : null;
+}
+
 export function isFigure(name: string): name is Figure {
   return Object.hasOwn(FIGURES, name);
 }

@@ -135,7 +135,7 @@ export class MeasuredRun {
       const isServed = isOfKind(each) && each.outcome === "ok" && !each.healing;
       if (isServed && each.endedAt >= fromUs && each.endedAt < untilUs) completed++;
     }
-    const { steps, ...work } = workBetween(readings, fromUs, toUs);
+    const { steps, busyUs: _, ...work } = workBetween(readings, fromUs, toUs);
 
     const seconds = tookUs / 1e6;
     const tally = new Tally();

@@ -7,12 +7,16 @@ import { usualDurationMs } from "../../simulation/scenario/scenario.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { type History, type Operation, precedes } from "../../simulation/workload/history.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
-import type { Concern } from "./concerns.ts";
 import { figuresWhere } from "./figures.ts";
 import { GIVE_A_RATE, omissionWarnings } from "./exposure.ts";
 import { faultWarnings } from "./fault_warnings.ts";
 import type { MeasuredRun } from "./measured_run.ts";
 import { NOT_TIMED, whyEmpty } from "./timing.ts";
+
+/** Parts of the texts of warnings, by which the judge recognises them. */
+export const TRAFFIC_INCOMPLETE = "the traffic is incomplete";
+export const ENDLESS_REPAIR = "a repair may never end";
+export const NO_PUT = "no put was measured";
 
 /** A distortion of a figure is worth a warning only above this share. */
 const EXCESS_MAX = 0.1;
@@ -24,23 +28,21 @@ const BURST_MIN = 10;
 
 /**
  * Returns all warnings about one run. Their texts contain no measured numbers, so that equal
- * warnings of different runs and points can be merged into one.
+ * warnings of different runs and points can be merged into one. A warning about one figure begins
+ * with that figure's name: see `judge/warnings.ts`.
  */
-export function runWarnings(
-  run: MeasuredRun,
-  runs: number,
-  concerns: readonly Concern[],
-): string[] {
+export function runWarnings(run: MeasuredRun, runs: number): string[] {
   return [
     ...loadWarnings(run.outcome),
     ...servedWarnings(run),
-    ...concerns.includes("requests") ? [...omissionWarnings(run), ...updateWarnings(run)] : [],
+    ...omissionWarnings(run),
+    ...updateWarnings(run),
     ...staleWarnings(run),
     ...modeWarnings(run),
-    ...faultWarnings(run, runs, concerns),
-    ...repairWarnings(run.outcome, concerns),
+    ...faultWarnings(run, runs),
+    ...repairWarnings(run.outcome),
     ...timeoutWarnings(run.outcome),
-    ...lostWarnings(run, concerns),
+    ...lostWarnings(run),
   ];
 }
 
@@ -119,40 +121,25 @@ function modeWarnings({ outcome, stale }: MeasuredRun): string[] {
   );
 }
 
-function lostWarnings(
-  { operations, outcome }: MeasuredRun,
-  concerns: readonly Concern[],
-): string[] {
-  const warnings: string[] = [];
-  const names = LOSSES.join(" and ");
-  if (hasFound(outcome, "no-lost-write") && hasFound(outcome, "convergence")) {
-    warnings.push(`the cluster never healed, so ${names} may count copies that another owner has`);
-  }
-  if (concerns.includes("lost of puts") && !operations.some(({ kind }) => kind === "put")) {
-    warnings.push(
-      `no put was measured, so only the row of all operations has ${names}: ask for the operation "all"`,
-    );
-  }
-  return warnings;
+function lostWarnings({ operations, outcome }: MeasuredRun): string[] {
+  const hasHealed = !hasFound(outcome, "no-lost-write") || !hasFound(outcome, "convergence");
+  const hasPuts = operations.some(({ kind }) => kind === "put");
+  return LOSSES.flatMap((figure) => [
+    ...hasHealed
+      ? []
+      : [`${figure} may count copies that another owner has, as the cluster never healed`],
+    ...hasPuts ? [] : [
+      `${figure} is only in the row of all operations, as ${NO_PUT}: ask for the operation "all"`,
+    ],
+  ]);
 }
 
-/**
- * Warns if a repair time that the experiment plots or checks is empty. Two cases get a warning in
- * any experiment: the cluster refused a membership change, or the copies were still unequal after
- * `convergeWithinMs`. The column `whyEmpty` has the reasons for the other empty times.
- */
-function repairWarnings(
-  { convergence, recovery }: ScenarioOutcome,
-  concerns: readonly Concern[],
-): string[] {
-  const isRefused = recovery === NOT_TIMED.refused;
-  const warnings = whyEmpty(
-    concerns.includes("convergeMs") ? convergence : NOT_TIMED.unasked,
-    concerns.includes("recoverMs") || isRefused ? recovery : NOT_TIMED.unasked,
-  );
+/** Warns of each repair time that is empty, and of traffic that was counted only in part. */
+function repairWarnings({ convergence, recovery }: ScenarioOutcome): string[] {
+  const warnings = whyEmpty(convergence, recovery);
   if (convergence === NOT_TIMED.late) {
     warnings.push(
-      "the run ended before its repair, so the traffic is incomplete: raise convergeWithinMs",
+      `the run ended before its repair, so ${TRAFFIC_INCOMPLETE}: raise convergeWithinMs`,
     );
   }
   return warnings;
@@ -168,7 +155,7 @@ function timeoutWarnings({ scenario, convergence, recovery, work }: ScenarioOutc
   const bytes = Math.max(workload.valueBytes, work.at(-1)?.repairBytes ?? 0);
   if (!isLate || 1_000 * bytes / bytesPerSecond < config.timeoutMs) return [];
   return [
-    "a repair may never end if its messages need longer than a timeout for their link: if more time does not help, raise config.timeoutMs",
+    `${ENDLESS_REPAIR} if its messages need longer than a timeout for their link: if more time does not help, raise config.timeoutMs`,
   ];
 }
 

@@ -14,6 +14,8 @@ interface Work {
    * Timers are not counted, because a real process handles many of them as one event.
    */
   readonly steps: readonly number[];
+  /** The time that each machine has spent on its events, in µs. Empty on real processes. */
+  readonly busyUs: readonly number[];
 }
 
 /** The counters of all work from the start of the run until `atUs`. */
@@ -51,5 +53,6 @@ export function workBetween(readings: readonly WorkReading[], fromUs: number, to
     repairBytes: added((work) => work.repairBytes),
     hints: added((work) => work.hints),
     steps: readings[0]?.steps.map((_, i) => added((work) => work.steps[i] ?? 0)) ?? [],
+    busyUs: readings[0]?.busyUs.map((_, i) => added((work) => work.busyUs[i] ?? 0)) ?? [],
   };
 }

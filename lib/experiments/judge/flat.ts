@@ -2,12 +2,12 @@
  * Explains flat curves: makes a hint for each varied setting that has no significant effect on any
  * figure shown, with the likely cause.
  */
-import type { Row } from "../experiment.ts";
+import type { Judged, Row } from "../experiment.ts";
 import { type Figure, FIGURES } from "../figures/figures.ts";
-import { type Definition, RUNS_MAX } from "../questions/definition.ts";
-import { tabledFigures } from "../questions/summary.ts";
+import { RUNS_MAX } from "../questions/definition.ts";
+import { CHANCE_MIN, comparerOf } from "../questions/paired.ts";
+import { tabledFigures, tabledRows } from "../questions/summary.ts";
 import { plainPath, type Varied } from "../questions/varied.ts";
-import { chanceOfDifference, type Estimate } from "../../stats/intervals.ts";
 import { formatCount } from "../../text/format.ts";
 import { STATED_RUNS } from "../questions/from_scenario.ts";
 import {
@@ -19,15 +19,12 @@ import {
 } from "./hints.ts";
 
 /**
- * The thresholds for the p-value of a difference. From `none` up, the setting counts as having no
- * effect. Below `sure`, the effect counts as real. In between, the hint says that it may be chance.
+ * Below this p-value, an effect counts as real. From there up to `CHANCE_MIN`, the hint says that
+ * it may be chance.
  */
-const CHANCE = { none: 0.05, sure: 0.005 };
-/**
- * The cap on the number of comparisons in the Bonferroni correction. 100 values make 4,950 pairs,
- * but those are not independent.
- */
-const PAIRS_MAX = 50;
+const CHANCE_SURE = 0.005;
+/** A difference below this percentage counts as flat, however sure it is. */
+const EFFECT_MIN = 2;
 /** A confidence interval wider than this share of its value could hide a large effect. */
 const WIDTH_MAX = 0.25;
 
@@ -35,48 +32,57 @@ const NEEDS_CAPACITY = /^(nodes|workload\.(rate|clients|think|keys|pattern|skew|
 const NEEDS_FAULT =
   /^workload\.failover|^config\.(sloppy|p[rw]$|timeout|patience|hint|handoff|antiEnt|gossip|phi|transfer)/;
 
-type Pair = readonly [lower: Estimate, higher: Estimate];
+/** Two rows that differ only in one varied field, and the figure in which they are compared. */
+type Pair = readonly [figure: Figure, a: Row, b: Row];
 
 /**
- * Returns the hints on varied settings without a clear effect. `rows` are the plotted rows of a
+ * Returns the hints on varied settings without a clear effect on any figure in the tables of a
  * finished run. The hints name fields by their paths.
  */
-export function flatHints(
-  parsed: ParsedQuestion,
-  { varied, plots, runs }: Definition,
-  rows: readonly Row[],
-): Hint[] {
+export function flatHints(parsed: ParsedQuestion, result: Judged): Hint[] {
+  const { varied, plots, runs } = parsed.definition;
+  const rows = tabledRows(plots, result);
   const figures = tabledFigures(plots, rows);
   const names = figures.map((name) => FIGURES[name].title.toLowerCase()).join(" or ");
   const when = plots.some(({ table }) => table === "time") ? " over the whole run" : "";
+  const chanceOf = comparerOf(varied, result.series);
   const hints = varied.flatMap((field): Hint[] => {
     const pairs = figures.flatMap((figure) => pairsOf(rows, figure, field, varied));
-    const unequal = pairs.filter(([lower, higher]) => lower.measured !== higher.measured);
-    if (runs === 1 && unequal.length > 0) return [ONE_RUN];
-    // The p-value is NaN if only one row of a pair has a value. That counts as a real difference.
-    const lowestChance = unequal
-      .reduce((least, pair) => Math.min(least, chanceOfDifference(...pair, runs)), 1);
-    const chance = Math.min(PAIRS_MAX, pairs.length) * lowestChance;
-    if (pairs.length === 0 || !(chance >= CHANCE.sure)) return [];
+    const unequal = pairs.filter(([figure, a, b]) => a[figure] !== b[figure]);
+    const large = unequal.filter(isLarge);
+    if (runs === 1 && large.length > 0) return [ONE_RUN];
+    const chance = large.reduce(
+      (least, pair) => Math.min(least, chanceOf(...pair, pairs.length)),
+      1,
+    );
+    if (pairs.length === 0 || chance < CHANCE_SURE) return [];
     const path = plainPath(field.path);
-    const effect = chance >= CHANCE.none
-      ? "moves no figure here beyond chance"
-      : "makes a difference that may still be chance";
+    const extent = unequal.length === 0 ? "at all" : `by as much as ${EFFECT_MIN}%`;
+    const effect = chance < CHANCE_MIN
+      ? "makes a difference that may still be chance"
+      : `moves no figure here ${large.length > 0 ? "beyond chance" : extent}`;
     const text = `Varying \`${path}\` ${effect}${when} (${names}).`;
-    const cause = causeOf(parsed, path) ?? noiseHint(unequal, runs);
-    return [{ ...cause, text: cause === null ? text : `${text} ${cause.text}` }];
+    const cause = causeOf(parsed, path) ?? noiseHint(large, runs);
+    return [cause === null ? { text, isNote: true } : { ...cause, text: `${text} ${cause.text}` }];
   });
   return [...new Set(hints)];
 }
 
-const ONE_RUN: Hint = {
+/** A percentage is measured against its nearer end, because 99% served is far from 99.9%. */
+function isLarge([figure, a, b]: Pair): boolean {
+  const [x, y] = [Number(a[figure] ?? NaN), Number(b[figure] ?? NaN)];
+  const toEnd = FIGURES[figure].total === null ? Infinity : 100 - Math.min(x, y);
+  return !(100 * Math.abs(x - y) < EFFECT_MIN * Math.min(Math.max(x, y), toEnd));
+}
+
+export const ONE_RUN: Hint = {
   text: "Each point has one run and no interval, so a difference may be chance.",
   remedy: { label: `Make ${STATED_RUNS} runs`, set: { runs: [STATED_RUNS] } },
+  isNote: true,
 };
 
 /**
- * Returns the figure's estimates for each pair of rows that differ only in `field`. Curves with no
- * value at all are skipped.
+ * Returns each pair of rows that differ only in `field`. Curves with no value at all are skipped.
  */
 function pairsOf(
   rows: readonly Row[],
@@ -87,27 +93,21 @@ function pairsOf(
   const others = varied.filter((each) => each !== field);
   const lineOf = (row: Row): string =>
     JSON.stringify([row.operation, ...others.map(({ column }) => row[column])]);
-  const estimateOf = (row: Row): Estimate => {
-    const measured = Number(row[figure] ?? NaN);
-    const end = (name: string): number => Number(row[figure + name] ?? measured);
-    return { measured, low: end("Low"), high: end("High") };
-  };
   return [...Map.groupBy(rows, lineOf).values()]
-    .map((line) => line.map(estimateOf).sort((a, b) => a.measured - b.measured))
-    .filter((line) => line.some(({ measured }) => !Number.isNaN(measured)))
-    .flatMap((line) => line.flatMap((lower, i) => line.slice(i + 1).map((b): Pair => [lower, b])));
+    .filter((line) => line.some((row) => typeof row[figure] === "number"))
+    .flatMap((line) => line.flatMap((a, i) => line.slice(i + 1).map((b): Pair => [figure, a, b])));
 }
 
 function causeOf(parsed: ParsedQuestion, path: string): Hint | null {
-  const plotsTime = parsed.plotsMovedBy("load") || parsed.plotsKind("repair");
+  const plotsTime = parsed.asksMovedBy("load") || parsed.asksKind("repair");
   const isAboutSize = path === "workload.valueBytes" ||
-    path === "workload.keys" && parsed.plotsKind("repair");
+    path === "workload.keys" && parsed.asksKind("repair");
   if (plotsTime && isAboutSize) return bandwidthHint(parsed);
   if (plotsTime && path === "network.bytesPerSecond") return sizeHint(parsed);
-  if (NEEDS_CAPACITY.test(path) && parsed.plotsMovedBy("load")) return capacityHint(parsed);
-  if (path === "workload.rate" && parsed.plotsKind("availability")) return capacityHint(parsed);
+  if (NEEDS_CAPACITY.test(path) && parsed.asksMovedBy("load")) return capacityHint(parsed);
+  if (path === "workload.rate" && parsed.asksKind("availability")) return capacityHint(parsed);
   const needsFault = NEEDS_FAULT.test(path) ||
-    !parsed.plotsMovedBy("load") && parsed.plotsMovedBy("faults");
+    !parsed.asksMovedBy("load") && parsed.asksMovedBy("faults");
   if (!needsFault || parsed.first.faults.length > 0) return null;
   return {
     text: "The question has no fault.",
@@ -126,13 +126,17 @@ function sizeHint({ scenarios }: ParsedQuestion): Hint | null {
 }
 
 function noiseHint(pairs: readonly Pair[], runs: number): Hint | null {
-  const isWide = ({ measured, low, high }: Estimate): boolean => high - low > WIDTH_MAX * measured;
+  const isWide = ([figure, ...rows]: Pair): boolean =>
+    rows.some((row) =>
+      Number(row[`${figure}High`]) - Number(row[`${figure}Low`]) > WIDTH_MAX * Number(row[figure])
+    );
   const more = Math.min(RUNS_MAX, 4 * runs);
   if (pairs.length === 0) return null;
   return {
-    text: pairs.flat().some(isWide)
+    text: pairs.some(isWide)
       ? "The intervals are wide, and may hide a large effect."
       : "More runs can tell a small effect from none.",
     remedy: more > runs ? { label: `Make ${more} runs`, set: { runs: [more] } } : undefined,
+    isNote: true,
   };
 }

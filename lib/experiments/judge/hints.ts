@@ -2,13 +2,15 @@
  * Finds, before a run, the reasons why a question may not measure what it seems to ask. Each
  * becomes a *hint*, which here means advice for the user and has nothing to do with hinted handoff.
  */
-import { type Figure, type FigureKind, figuresWhere } from "../figures/figures.ts";
+import { type Figure, type FigureKind, figuresWhere, isOfRequests } from "../figures/figures.ts";
+import type { Engine } from "../experiment.ts";
 import type { Definition } from "../questions/definition.ts";
 import { plottedFigures } from "../questions/summary.ts";
 import type { Value } from "../questions/varied.ts";
 import { kindsWith } from "../../faults/fault_table.ts";
 import { isStopped } from "../../faults/fault_traits.ts";
-import type { Scenario } from "../../simulation/scenario/scenario.ts";
+import { onEachNodeOfZone } from "../../faults/targets.ts";
+import { DISK_DEFAULT, type Scenario } from "../../simulation/scenario/scenario.ts";
 import { formatCount, plural } from "../../text/format.ts";
 
 export interface Remedy {
@@ -22,13 +24,31 @@ export interface Remedy {
 export interface Hint {
   readonly text: string;
   readonly remedy?: Remedy | undefined;
+  /** True if the text says what to do, so that only a button needs the remedy. */
+  readonly hasAdvice?: true;
+  /** True if the text explains the figures, and casts no doubt on them. */
+  readonly isNote?: true;
 }
 
 /** A valid question's definition, with the scenario of each of its points. */
 export class ParsedQuestion {
   readonly scenarios: readonly Scenario[];
+  /** The figures that are plotted or checked, and whether that is for all operations together. */
+  readonly asked: readonly { readonly figure: Figure; readonly isOfAll: boolean }[];
 
-  constructor(readonly definition: Definition) {
+  constructor(readonly definition: Definition, readonly engine: Engine = definition.engine) {
+    this.asked = [
+      ...definition.plots.flatMap((plot) =>
+        plottedFigures([plot]).map((figure) => ({
+          figure,
+          isOfAll: plot.only === "all" || plot.borrowed.includes(figure),
+        }))
+      ),
+      ...definition.checks.map(({ figure, where }) => ({
+        figure,
+        isOfAll: where.operation === "all",
+      })),
+    ];
     this.scenarios = definition.points.map((point) => definition.scenario(point, 1));
   }
 
@@ -40,16 +60,16 @@ export class ParsedQuestion {
     return this.definition.varied.some(({ steps }) => paths.includes(steps.join(".")));
   }
 
-  plots(...figures: readonly Figure[]): boolean {
-    return plottedFigures(this.definition.plots).some((figure) => figures.includes(figure));
+  asks(...figures: readonly Figure[]): boolean {
+    return this.asked.some(({ figure }) => figures.includes(figure));
   }
 
-  plotsKind(...kinds: readonly FigureKind[]): boolean {
-    return this.plots(...figuresWhere(({ kind }) => kinds.includes(kind)));
+  asksKind(...kinds: readonly FigureKind[]): boolean {
+    return this.asks(...figuresWhere(({ kind }) => kinds.includes(kind)));
   }
 
-  plotsMovedBy(cause: "load" | "faults"): boolean {
-    return this.plots(...figuresWhere(({ movedBy }) => movedBy === cause));
+  asksMovedBy(cause: "load" | "faults"): boolean {
+    return this.asks(...figuresWhere(({ movedBy }) => movedBy === cause));
   }
 }
 
@@ -65,8 +85,8 @@ const BYTES_PER_SECOND_MIN = 100_000;
 
 export function hintsOf(parsed: ParsedQuestion): Hint[] {
   const variesSize = parsed.varies("workload.valueBytes") &&
-    (parsed.plotsMovedBy("load") || parsed.plotsKind("repair"));
-  const timesReplacement = parsed.plots("recoverMs") &&
+    (parsed.asksMovedBy("load") || parsed.asksKind("repair"));
+  const timesReplacement = parsed.asks("recoverMs") &&
     parsed.first.faults.some(({ kind }) => kind === "replace");
   const movesData = variesSize || timesReplacement;
   return [
@@ -77,6 +97,8 @@ export function hintsOf(parsed: ParsedQuestion): Hint[] {
     gossipHint(parsed),
     contextHint(parsed),
     loadHint(parsed),
+    diskHint(parsed),
+    roundHint(parsed),
     countHint(parsed),
     movesData && parsed.first.network.bytesPerSecond === undefined ? bandwidthHint(parsed) : null,
   ].filter((hint) => hint !== null);
@@ -92,7 +114,7 @@ function quorumHint(parsed: ParsedQuestion): Hint | null {
         `${nodes} cannot hold N=${small.config.n} copies, and a request that waits for more fails.`,
     };
   }
-  const comparesStrict = parsed.plots("stale") && parsed.varies("config.sloppy");
+  const comparesStrict = parsed.asks("stale") && parsed.varies("config.sloppy");
   if (!comparesStrict || scenarios.some(({ config: { n, r, w } }) => r + w > n)) return null;
   return {
     text: "With R + W ≤ N, strict quorums read stale values too.",
@@ -103,6 +125,7 @@ function quorumHint(parsed: ParsedQuestion): Hint | null {
 function regionHint(parsed: ParsedQuestion): Hint | null {
   const { workload } = parsed.first;
   if (workload.kind !== "mix" || workload.zone === undefined) return null;
+  if (!parsed.asksMovedBy("load")) return null;
   if (workload.routing === "nearest" || parsed.varies("workload.routing")) return null;
   return {
     text: "The clients are in one region, but ask nodes of all regions.",
@@ -114,7 +137,7 @@ function forwardHint(parsed: ParsedQuestion): Hint | null {
   const forwardsFar = ({ network, nodes, config, workload }: Scenario): boolean =>
     network.zones !== undefined && nodes.length > config.n && config.coordinator !== "fastest" &&
     workload.kind === "mix" && workload.routing !== "primaries";
-  if (!parsed.plotsMovedBy("load") || parsed.varies("config.coordinator")) return null;
+  if (!parsed.asksMovedBy("load") || parsed.varies("config.coordinator")) return null;
   if (!parsed.scenarios.some(forwardsFar)) return null;
   return {
     text:
@@ -133,6 +156,7 @@ function gossipHint(parsed: ParsedQuestion): Hint | null {
   const { faults } = parsed.first;
   if (parsed.scenarios.some(({ config }) => config.gossipIntervalMs > 0)) return null;
   if (!faults.some(({ kind }) => SILENT_FAULTS.includes(kind))) return null;
+  if (!parsed.asked.some(({ figure }) => isOfRequests(figure))) return null;
   return {
     text:
       "Gossip is off, so nodes keep waiting for those that they cannot reach, and even sloppy quorums time out.",
@@ -143,8 +167,9 @@ function gossipHint(parsed: ParsedQuestion): Hint | null {
 function deadNodeHint(parsed: ParsedQuestion): Hint | null {
   const { workload, faults } = parsed.first;
   if (workload.kind !== "mix" || workload.routing === "balancer" || workload.failover) return null;
-  const stops = faults.some((each) => "node" in each && isStopped([each], each.node, each.atMs));
-  if (!stops || !parsed.plotsKind("availability", "throughput")) return null;
+  const stops = faults.flatMap((each) => onEachNodeOfZone(each, parsed.first))
+    .some((each) => "node" in each && isStopped([each], each.node, each.atMs));
+  if (!stops || !parsed.asksKind("availability", "throughput")) return null;
   if (parsed.varies("workload.routing", "workload.failover")) return null;
   return {
     text: "Clients also ask nodes that are down, and those requests fail with any N, R and W.",
@@ -154,7 +179,7 @@ function deadNodeHint(parsed: ParsedQuestion): Hint | null {
 
 function contextHint(parsed: ParsedQuestion): Hint | null {
   const path = "workload.sharedContexts";
-  if (!parsed.plots("siblings") || !parsed.first.workload.sharedContexts || parsed.varies(path)) {
+  if (!parsed.asks("siblings") || !parsed.first.workload.sharedContexts || parsed.varies(path)) {
     return null;
   }
   return {
@@ -165,25 +190,48 @@ function contextHint(parsed: ParsedQuestion): Hint | null {
 
 function countHint(parsed: ParsedQuestion): Hint | null {
   const { runs } = parsed.definition;
-  if (runs === 1 || !parsed.plots("operations")) return null;
-  return { text: `The table counts the operations of all ${runs} runs together.` };
+  if (runs === 1 || !parsed.asks("operations")) return null;
+  return { text: `The table counts the operations of all ${runs} runs together.`, isNote: true };
 }
 
 function loadHint(parsed: ParsedQuestion): Hint | null {
-  if (!parsed.plotsMovedBy("load")) return null;
+  if (!parsed.asksMovedBy("load")) return null;
   const hasFixedRate = "rate" in parsed.first.workload && !parsed.varies("workload.rate");
   const unpaced = { label: "Let each client ask without a pause", set: { "workload.rate": [] } };
   if (hasFixedRate && parsed.varies("workload.clients")) {
     const text = "The clients share a fixed rate, so more of them make no more load.";
     return { text, remedy: unpaced };
   }
-  if (hasFixedRate && parsed.plotsKind("throughput") && parsed.first.faults.length === 0) {
-    const text = "The clients send at a fixed rate, so the throughput cannot rise above that.";
-    return { text, remedy: unpaced };
-  }
-  const variesLoad = parsed.varies("workload.rate", "workload.clients", "workload.skew") ||
-    parsed.varies("nodes") && parsed.plotsKind("throughput");
-  return variesLoad ? capacityHint(parsed) : null;
+  return variesLoad(parsed) ? capacityHint(parsed) : null;
+}
+
+function variesLoad(parsed: ParsedQuestion): boolean {
+  return parsed.varies("workload.rate", "workload.clients", "workload.skew") ||
+    parsed.varies("nodes") && parsed.asksKind("throughput");
+}
+
+function diskHint(parsed: ParsedQuestion): Hint | null {
+  const setsDisk = parsed.scenarios.some(({ disk, faults }) =>
+    [disk.load, disk.store].some((spec) => !["0", ...Object.values(DISK_DEFAULT)].includes(spec)) ||
+    faults.some(({ kind }) => kind === "disk-slow")
+  );
+  const needsQueue = parsed.asksKind("throughput") ||
+    parsed.asksMovedBy("load") && (variesLoad(parsed) || parsed.varies("workload.valueBytes"));
+  if (parsed.engine === "live" || !setsDisk || !needsQueue) return null;
+  return {
+    text:
+      "Simulated disks have no queue and no bandwidth, so a slow disk adds its delay to each access, but no load or size of values can saturate it.",
+  };
+}
+
+function roundHint(parsed: ParsedQuestion): Hint | null {
+  const { randomPhases, faults } = parsed.first;
+  const isDrawn = randomPhases && parsed.engine !== "live";
+  if (isDrawn || faults.length === 0 || !parsed.asksKind("repair")) return null;
+  return {
+    text:
+      "A repair waits for rounds that come at about the same times in each of these runs, so its time depends on when the last fault ends.",
+  };
 }
 
 /**
@@ -191,15 +239,15 @@ function loadHint(parsed: ParsedQuestion): Hint | null {
  * limited.
  */
 export function capacityHint(
-  { definition, first: { capacity, faults } }: ParsedQuestion,
+  { engine, first: { capacity, faults } }: ParsedQuestion,
 ): Hint | null {
   const isLimited = capacity !== undefined || faults.some(({ kind }) => kind === "slow-node");
-  if (definition.engine === "live" || isLimited) return null;
+  if (engine === "live" || isLimited) return null;
   return {
     text: "These simulated nodes are infinitely fast, so no load can slow them.",
     remedy: {
       label: "Limit them to 2,000 steps a second",
-      set: { "capacity.stepsPerSecond": [2_000] },
+      set: { "capacity.stepsPerSecond": [2_000], "capacity.queueMax": [100] },
     },
   };
 }

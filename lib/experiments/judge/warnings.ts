@@ -1,42 +1,54 @@
 /**
- * Prepares a run's warnings for the workbench: drops expected ones, and adds a remedy where a
- * setting can fix one.
+ * Decides which warnings of a question's runs bear on the figures that it asks for, and adds a
+ * remedy where a setting can fix one.
  */
-import { GIVE_A_RATE } from "../figures/exposure.ts";
+import { GIVE_A_RATE, LOADS_DIFFER } from "../figures/exposure.ts";
 import {
+  AFTER_LOAD,
+  AFTER_REQUESTS,
+  AMONG_REQUESTS,
   CUT_SHORT,
   DURING_PRELOAD,
   NEVER_BEGAN,
   OVER_TOO_SOON,
 } from "../figures/fault_warnings.ts";
-import { figuresWhere } from "../figures/figures.ts";
+import { type Figure, FIGURES, isOfRequests, subjectOf } from "../figures/figures.ts";
+import { ENDLESS_REPAIR, NO_PUT, TRAFFIC_INCOMPLETE } from "../figures/run_warnings.ts";
 import { NOT_TIMED } from "../figures/timing.ts";
 import { type Value, valueAt } from "../questions/varied.ts";
-import type { Result } from "../report/result.ts";
-import { endOf, type Fault } from "../../faults/faults.ts";
 import { forAllMessages, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
 import { OPERATIONS_MAX } from "../../simulation/workload/workload_plan.ts";
 import type { Hint, ParsedQuestion, Remedy } from "./hints.ts";
 
-const HOUR_MS = 3_600_000;
 const LATER_MS = 60_000;
 
+const isWork = (figure: Figure): boolean => FIGURES[figure].kind === "work";
+const isAfterRequests = (figure: Figure): boolean => !isOfRequests(figure);
+
+/** The figures on which a warning bears, by a part of its text. */
+const BEARINGS: readonly [words: string, test: (figure: Figure) => boolean][] = [
+  [NOT_TIMED.refused.why as string, () => true],
+  [GIVE_A_RATE, isOfRequests],
+  [LOADS_DIFFER, isOfRequests],
+  [AFTER_REQUESTS, isOfRequests],
+  [AMONG_REQUESTS, isOfRequests],
+  [CUT_SHORT, isAfterRequests],
+  [DURING_PRELOAD, isAfterRequests],
+  [ENDLESS_REPAIR, isAfterRequests],
+  [AFTER_LOAD, (figure) => isWork(figure) || figure === "convergeMs"],
+  [TRAFFIC_INCOMPLETE, isWork],
+];
+
 /**
- * Removes the warning that a fault was cut short, for faults that are meant to last for the whole
- * load. The warning stays if a cluster-wide figure is plotted, because those also cover the repair
- * after the load.
+ * Returns true if the warning bears on a figure that the question plots or checks. A warning that
+ * is not in `BEARINGS` bears on the figure that it begins with, or else on all.
  */
-export function withoutExpectedWarnings(result: Result, parsed: ParsedQuestion): Result {
-  if (parsed.plots(...figuresWhere(({ scope }) => scope === "cluster"))) return result;
-  const expected = parsed.first.faults.flatMap(({ kind }, i) => {
-    const isWhole = parsed.scenarios
-      .every(({ faults, durationMs }) =>
-        endOf(faults[i] as Fault) >= Math.max(durationMs, HOUR_MS)
-      );
-    return isWhole ? `faults[${i}] (${kind}) ${CUT_SHORT}` : [];
-  });
-  const isExpected = (text: string): boolean => expected.some((words) => text.includes(words));
-  return { ...result, warnings: result.warnings?.filter((text) => !isExpected(text)) ?? [] };
+export function bearsOn(warning: string, { asked }: ParsedQuestion): boolean {
+  const subject = subjectOf(warning);
+  const test = BEARINGS.find(([words]) => warning.includes(words))?.[1] ??
+    ((figure) => subject === null || figure === subject);
+  const isMoot = (isOfAll: boolean): boolean => isOfAll && warning.includes(NO_PUT);
+  return asked.some(({ figure, isOfAll }) => test(figure) && !isMoot(isOfAll));
 }
 
 export function withRemedy(text: string, parsed: ParsedQuestion): Hint {
@@ -82,7 +94,11 @@ export function withRemedy(text: string, parsed: ParsedQuestion): Hint {
       ),
     ],
   ];
-  return { text, remedy: remedies.find(([words]) => words && text.includes(words))?.[1] };
+  return {
+    text,
+    hasAdvice: true,
+    remedy: remedies.find(([words]) => words && text.includes(words))?.[1],
+  };
 }
 
 /** Returns the paths of the limits that end the load, except one that is at its maximum. */

@@ -12,11 +12,11 @@ import {
   type PointContext,
   type Prepared,
 } from "../experiment.ts";
-import { type Concern, concernsOfFigure } from "../figures/concerns.ts";
-import { exposureOf } from "../figures/exposure.ts";
 import { FIGURE_NAMES, FIGURES } from "../figures/figures.ts";
 import { MeasuredRun } from "../figures/measured_run.ts";
 import { runWarnings } from "../figures/run_warnings.ts";
+import { ParsedQuestion } from "../judge/hints.ts";
+import { judge, judgementOf } from "../judge/judge.ts";
 import type { Memory } from "../memory.ts";
 import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
 import { checkOf } from "./bounds.ts";
@@ -24,7 +24,7 @@ import { type Definition, definitionWarnings, readDefinition } from "./definitio
 import { PointTables } from "./point_tables.ts";
 import { overTime, type RunTables, tablesOf } from "./run_tables.ts";
 import { OPERATION, placeOf, type Point, type Value } from "./varied.ts";
-import { answerSentence, plottedFigures, summaryTable } from "./summary.ts";
+import { answerSentence, summaryTable } from "./summary.ts";
 import { mayEndSooner, runMemory, runTimeMs } from "./run_cost.ts";
 
 const COLUMNS: Experiment["columns"] = {
@@ -98,6 +98,7 @@ export function customExperiment(input: unknown): Experiment {
     despiteLag: /^/,
     checks: ({ rows, series }) =>
       definition.checks.map((bound) => checkOf(bound, points, rows, series)),
+    judge: (result) => judgementOf(judge(new ParsedQuestion(definition, result.engine), result)),
     answer: (rows, _values, series) => answerSentence(definition, { rows, series }),
     summary: (rows, _values, series) =>
       rows.length === 0 ? [] : [summaryTable(definition, { rows, series })],
@@ -119,11 +120,7 @@ async function measure(
 ): Promise<RunTables> {
   const scenario = definition.scenario(point, context.seed + run);
   const measured = new MeasuredRun(await outcomeOf(scenario, context, "all"));
-  const concerns = concernsOf(definition);
-  const tables = {
-    ...tablesOf(measured, runWarnings(measured, definition.runs, concerns)),
-    ...concerns.includes("requests") && { exposure: exposureOf(measured, context.engine) },
-  };
+  const tables = tablesOf(measured, runWarnings(measured, definition.runs), context.engine);
   if (!definition.plots.some(({ table }) => table === "time")) return tables;
   return { ...tables, ...await overTime(measured, run === 0 ? null : first) };
 }
@@ -155,15 +152,4 @@ function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["p
   const listed = (value: Value) => typeof value === "boolean" ? `${value}` : value;
   const settingOf = (all: Value[]) => all.length > 1 ? all.map(listed) : all[0] as Value;
   return Object.fromEntries([...found].map(([path, values]) => [path, settingOf([...values])]));
-}
-
-export function concernsOf({ plots, checks }: Definition): Concern[] {
-  return [
-    ...plots.flatMap((plot) =>
-      plottedFigures([plot]).flatMap((figure) =>
-        concernsOfFigure(figure, plot.only === "all" || plot.borrowed.includes(figure))
-      )
-    ),
-    ...checks.flatMap(({ figure, where }) => concernsOfFigure(figure, where[OPERATION] === "all")),
-  ];
 }

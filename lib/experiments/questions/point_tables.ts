@@ -4,10 +4,12 @@
  */
 import { type Findings, rounded, type Row } from "../experiment.ts";
 import { type Exposure, exposureRow } from "../figures/exposure.ts";
+import { limitRow, type Strain } from "../figures/limit.ts";
 import { type Kind, KINDS, type Span } from "../figures/measured_run.ts";
 import { figuresOf, newPools, type Pools } from "../figures/pool.ts";
 import { BEYOND_MIN, hasTooFew, TOO_FEW } from "../report/estimates.ts";
 import { Tally } from "../workload/tally.ts";
+import { RUNS_OF_ALL } from "./paired.ts";
 import type { OwnPlot } from "./plots.ts";
 import type { RunTables } from "./run_tables.ts";
 import type { Point } from "./varied.ts";
@@ -27,6 +29,7 @@ export class PointTables {
   private readonly runRows: Row[] = [];
   private readonly slowest: Row[] = [];
   private readonly exposures: Exposure[] = [];
+  private readonly strains: Strain[] = [];
   private runs = 0;
   /** The pooled samples of each time interval, keyed by the start of the interval. */
   private readonly spans = new Map<number, Span & { readonly pools: Pools }>();
@@ -39,11 +42,11 @@ export class PointTables {
    * Adds the results of the next run. Call this in the order of the runs. It may change the run's
    * samples.
    */
-  add({ samples, slowest, spans, faults, warnings, exposure }: RunTables): void {
+  add({ samples, slowest, spans, faults, warnings, exposure, strain }: RunTables): void {
     const place = { ...this.point, run: ++this.runs };
     for (const [operation, packed] of samples) {
       const sample = { ...packed, tally: Tally.from(packed.tally) };
-      if (operation !== "all" && sample.tally.attempted > 0) {
+      if (sample.tally.attempted > 0) {
         this.runRows.push({ ...place, operation, ...figuresOf(sample) });
       }
       this.pools[operation].add(sample);
@@ -58,7 +61,8 @@ export class PointTables {
     for (const row of slowest) this.slowest.push({ ...place, ...row });
     for (const row of faults) this.faults.push({ ...this.point, ...row });
     for (const warning of warnings) this.warnings.add(warning);
-    if (exposure !== undefined) this.exposures.push(exposure);
+    this.exposures.push(exposure);
+    this.strains.push(strain);
   }
 
   findings(): Findings {
@@ -69,7 +73,11 @@ export class PointTables {
       ...Object.fromEntries(plotted),
       all: this.table("rows", "all"),
       slowest: this.slowest,
-      ...this.runs > 1 && { runs: this.runRows },
+      limits: [{ ...this.point, ...limitRow(this.strains) }],
+      ...this.runs > 1 && {
+        runs: this.runRows.filter(({ operation }) => operation !== "all"),
+        [RUNS_OF_ALL]: this.runRows.filter(({ operation }) => operation === "all"),
+      },
       ...this.faults.length > 0 && { faults: this.faults },
       ...exposure && { exposure: [{ ...this.point, ...exposure }] },
     };

@@ -6,8 +6,9 @@ import { endOf } from "../../faults/faults.ts";
 import { recurrencesOf, recurs } from "../../faults/recurrence.ts";
 import { zoneOf } from "../../faults/targets.ts";
 import { roundStep } from "../../stats/histogram.ts";
-import type { Row } from "../experiment.ts";
-import type { Exposure } from "../figures/exposure.ts";
+import type { Engine, Row } from "../experiment.ts";
+import { type Exposure, exposureOf } from "../figures/exposure.ts";
+import { type Strain, strainOf } from "../figures/limit.ts";
 import {
   ALL_KINDS,
   type Kind,
@@ -27,11 +28,8 @@ export interface RunTables {
   readonly samples: Samples;
   readonly slowest: readonly Row[];
   readonly warnings: readonly string[];
-  /**
-   * How much of the load overlapped with a fault. Present only if the question asks for a figure
-   * that clients measure.
-   */
-  readonly exposure?: Exposure;
+  readonly exposure: Exposure;
+  readonly strain: Strain;
   /**
    * The samples of each time interval. Both this and `faults` are empty unless the question has a
    * plot over time.
@@ -40,9 +38,10 @@ export interface RunTables {
   readonly faults: readonly Row[];
 }
 
-export function tablesOf(run: MeasuredRun, warnings: readonly string[]): RunTables {
+export function tablesOf(run: MeasuredRun, warnings: readonly string[], engine: Engine): RunTables {
   const slowest = KINDS.map((kind) => slowestOf(run, kind)).filter((row) => row !== null);
-  return { samples: samplesOf(run), slowest, warnings, spans: [], faults: [] };
+  const load = { exposure: exposureOf(run, engine), strain: strainOf(run) };
+  return { samples: samplesOf(run), slowest, warnings, ...load, spans: [], faults: [] };
 }
 
 /**

@@ -4,12 +4,18 @@
  */
 import { formatCount } from "../../text/format.ts";
 import { rounded, type Row, type Series, type SummaryPart } from "../experiment.ts";
-import { concernsOfFigure } from "../figures/concerns.ts";
 import { exposureSentence } from "../figures/exposure.ts";
-import { type Figure, FIGURES, isFigure, onlyOperationOf } from "../figures/figures.ts";
+import {
+  type Figure,
+  FIGURES,
+  isFigure,
+  isOfRequests,
+  onlyOperationOf,
+} from "../figures/figures.ts";
 import { columnHead } from "../report/column_heads.ts";
 import { hasTooFew, legendOf, readable } from "../report/estimates.ts";
 import type { Definition } from "./definition.ts";
+import { areApart, CHANCE_MIN, comparerOf } from "./paired.ts";
 import type { OwnPlot } from "./plots.ts";
 import { labelOf, OPERATION, placeOf } from "./varied.ts";
 import { KINDS } from "../figures/measured_run.ts";
@@ -30,7 +36,7 @@ export function plottedFigures(plots: readonly OwnPlot[]): Figure[] {
   return [...new Set(names.filter(isFigure))];
 }
 
-export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measured): Row[] {
+function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measured): Row[] {
   // Every row repeats the cluster-wide figures, so their plots add no rows if another plot already
   // selects some.
   const ofKinds = plots.filter(({ y }) => !(isFigure(y) && FIGURES[y].scope === "cluster"));
@@ -46,31 +52,25 @@ export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measure
     );
 }
 
-const hidesFailures = (name: Figure): boolean =>
-  FIGURES[name].isOfSuccesses || FIGURES[name].kind === "throughput";
+const hasFailures = ({ served }: Row): boolean => Number(served ?? 100) < 100;
 
-/**
- * Returns the row with the lowest share served, if any request failed and the plotted figures hide
- * that. Otherwise returns undefined.
- */
-function leastServed(plots: readonly OwnPlot[], rows: readonly Row[]): Row | undefined {
-  const figures = plottedFigures(plots);
-  if (figures[0] === "served" || !figures.some(hidesFailures)) {
-    return undefined;
-  }
-  return rows.filter(({ served }) => Number(served ?? 100) < 100).sort((a, b) =>
-    Number(a.served) - Number(b.served)
-  )[0];
+/** Returns the plotted rows, and those of each further kind of operation that has failed. */
+export function tabledRows(plots: readonly OwnPlot[], measured: Measured): Row[] {
+  const plotted = plottedRows(plots, measured);
+  if (plotted.some(({ operation }) => operation === "all")) return plotted;
+  const failed = new Set(measured.rows.filter(hasFailures).map(({ operation }) => operation));
+  return [...new Set([...plotted, ...measured.rows.filter((row) => failed.has(row.operation))])];
 }
 
+/** Returns the plotted figures, and `served` if requests of these rows have failed. */
 export function tabledFigures(plots: readonly OwnPlot[], rows: readonly Row[]): Figure[] {
   return [
-    ...new Set([...plottedFigures(plots), ...leastServed(plots, rows) ? ["served" as const] : []]),
+    ...new Set([...plottedFigures(plots), ...rows.some(hasFailures) ? ["served" as const] : []]),
   ];
 }
 
 export function summaryTable({ plots, varied }: Definition, measured: Measured): SummaryPart {
-  const rows = plottedRows(plots, measured);
+  const rows = tabledRows(plots, measured);
   const columns = [...varied.map(({ column }) => column), OPERATION, ...tabledFigures(plots, rows)];
   const headOf = (name: string): string =>
     isFigure(name) ? columnHead(name, FIGURES[name].about) : labelOf(name);
@@ -82,10 +82,10 @@ export function summaryTable({ plots, varied }: Definition, measured: Measured):
 
 /**
  * Returns the report's opening sentence: the lowest and the highest value of the first plotted
- * figure, for each kind of operation. Further sentences follow if that figure hides failed
- * requests, or if only a part of the load overlapped with a fault.
+ * figure, for each kind of operation. A further sentence follows if only a part of the load
+ * overlapped with a fault.
  */
-export function answerSentence({ plots, varied }: Definition, measured: Measured): string {
+export function answerSentence({ plots, varied, runs }: Definition, measured: Measured): string {
   const figure = plottedFigures(plots)[0] as Figure;
   const { kind, title, label } = FIGURES[figure];
   const unit = unitSuffixOf(label);
@@ -96,6 +96,7 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
     const digits = value >= 1_000 ? formatCount(value) : shortened;
     return `${digits}${unit}${hasTooFew(row, figure) ? "†" : ""}`;
   };
+  const chanceOf = comparerOf(varied, measured.series);
   const rangeOf = (rows: readonly Row[]): string => {
     const sorted = rows.toSorted((a, b) => Number(a[figure]) - Number(b[figure]));
     const [low, high] = [sorted[0], sorted.at(-1)] as [Row, Row];
@@ -107,8 +108,9 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
     if (varied.length === 0) return valueOf(low);
     if (rows.length === 1) return placed(low);
     if (low[figure] === high[figure]) return `${valueOf(low)} at ${rows.length} points`;
-    const mayBeChance = Number(low[`${figure}High`] ?? NaN) >= Number(high[`${figure}Low`] ?? NaN);
-    const caveat = mayBeChance ? ", with intervals that overlap" : "";
+    const chance = chanceOf(figure, low, high, rows.length * (rows.length - 1) / 2);
+    const verdict = chance < CHANCE_MIN ? "holds run by run" : "may be chance";
+    const caveat = runs > 1 && !areApart(figure, low, high) ? `, a difference that ${verdict}` : "";
     return `from ${placed(low)} to ${placed(high)}${caveat}`;
   };
   const rows = plottedRows(plots.filter((plot) => plottedFigures([plot])[0] === figure), measured)
@@ -121,12 +123,9 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
   const total = kinds.size > 1 ? "in all " : "";
   const ranges = [...kinds]
     .map(([each, own]) => `${each === "all" ? total : `for ${each}s `}${rangeOf(own)}`);
-  const worst = hidesFailures(figure) && leastServed(plots, plottedRows(plots, measured));
-  const failures = worst ? ` ${failuresSentence(worst)}` : "";
-  const exposure =
-    plottedFigures(plots).some((each) => concernsOfFigure(each, true).includes("requests")) &&
+  const exposure = plottedFigures(plots).some(isOfRequests) &&
     exposureSentence(measured.series.all?.length ?? 0, measured.series.exposure);
-  const found = `${title}: ${ranges.join("; ") || "no point has a value"}.${failures}`;
+  const found = `${title}: ${ranges.join("; ") || "no point has a value"}.`;
   return exposure ? `${found} ${exposure}` : found;
 }
 
@@ -134,9 +133,4 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
 function unitSuffixOf(label: string): string {
   if (label.startsWith("%")) return "%";
   return label.endsWith(", ms") ? " ms" : ` ${label}`;
-}
-
-function failuresSentence({ served, operation }: Row): string {
-  const kind = operation === "all" ? "request" : operation;
-  return `That leaves out failed requests: as few as ${served}% of the ${kind}s were served.`;
 }

@@ -2,7 +2,7 @@
  * The columns in which a row records how uncertain its figures are, and the formatting of that
  * uncertainty in tables.
  */
-import type { Cell, Row } from "../experiment.ts";
+import { type Cell, rounded, type Row } from "../experiment.ts";
 
 /**
  * The name of the column that lists a row's unreliable figures: those that rest on too few
@@ -17,6 +17,18 @@ export const WHY_EMPTY = "whyEmpty";
 
 export function hasTooFew(row: Row, column: string): boolean {
   return `${row[TOO_FEW]}`.split(" ").includes(column);
+}
+
+export function byServed(a: Row, b: Row): number {
+  return Number(a.served) - Number(b.served);
+}
+
+/**
+ * Formats a row's share served. A share above 99.9% gets more digits, so that 99.98% does not
+ * become 100%.
+ */
+export function percent({ served }: Row): string {
+  return `${rounded(Number(served), Number(served) > 99.9 ? 6 : 3)}%`;
 }
 
 /**

@@ -4,7 +4,8 @@
  * much.
  */
 import * as Plot from "@observablehq/plot";
-import { type PlotSpec, rounded, type Row } from "../experiment.ts";
+import type { PlotSpec, Row } from "../experiment.ts";
+import { byServed, percent } from "./estimates.ts";
 import { type Drawn, drawnRows, lineOf, placeIn } from "./plot_data.ts";
 import type { Placement } from "./plot_marks.ts";
 import { styleAt } from "./series_styles.ts";
@@ -44,18 +45,6 @@ export function failedMarks(spec: PlotSpec, result: Drawn): Row[] {
     const served = shares.get(keyOf(row));
     return served === undefined ? [] : { ...row, served };
   });
-}
-
-export function byServed(a: Row, b: Row): number {
-  return Number(a.served) - Number(b.served);
-}
-
-/**
- * Formats a row's share served. A share above 99.9% gets more digits, so that 99.98% does not
- * become 100%.
- */
-export function percent({ served }: Row): string {
-  return `${rounded(Number(served), Number(served) > 99.9 ? 6 : 3)}%`;
 }
 
 /**

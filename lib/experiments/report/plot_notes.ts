@@ -4,11 +4,11 @@
  */
 import { shorten } from "../../text/format.ts";
 import type { PlotSpec, Row } from "../experiment.ts";
-import { isFigure } from "../figures/figures.ts";
+import { subjectOf } from "../figures/figures.ts";
 import { describeDistortingLag, lagWarnings } from "../figures/lag.ts";
-import { TOO_FEW_NOTE } from "./estimates.ts";
+import { byServed, percent, TOO_FEW_NOTE } from "./estimates.ts";
 import { type Drawn, hasValues, isDrawable, isUnsure, placeIn, pointRows } from "./plot_data.ts";
-import { byServed, failedMarks, failedRows, percent } from "./plot_failures.ts";
+import { failedMarks, failedRows } from "./plot_failures.ts";
 
 /** The most points that a note names. It only counts the remaining ones. */
 const NAMED_MAX = 4;
@@ -81,7 +81,7 @@ function warningNotes(spec: PlotSpec, { warnings = [], series, reworded }: Drawn
   const { lag = [], warned = [] } = series;
   const { points = [] } = spec;
   const lagNotes = lagWarnings(lag);
-  const relevant = warnings.filter((text) => !isAboutOtherFigure(text, spec));
+  const relevant = warnings.filter((text) => [null, spec.x, spec.y].includes(subjectOf(text)));
   return [...new Set([...lagNotes, ...relevant])].map((text) => {
     const rows = lagNotes.includes(text)
       ? worstLags(lag)
@@ -91,15 +91,6 @@ function warningNotes(spec: PlotSpec, { warnings = [], series, reworded }: Drawn
     const happened = text.replace(/: .*|\.$/s, "");
     return `${reworded?.(happened) ?? happened}${where}.`;
   });
-}
-
-/**
- * Returns true if the warning is about a figure that this plot does not show. A warning about one
- * figure starts with the figure's name, as in "At 1 of 2 points, stale may be too low".
- */
-function isAboutOtherFigure(warning: string, { x, y }: PlotSpec): boolean {
-  const [, subject = ""] = /^At [^,]+, (\w+)/.exec(warning) ?? [];
-  return isFigure(subject) && subject !== x && subject !== y;
 }
 
 /**

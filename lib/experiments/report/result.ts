@@ -81,6 +81,8 @@ const resultSchema = z.strictObject({
   notChecked: z.array(z.strictObject({ name: z.string(), reason: z.string() })).optional(),
   /** Warnings that a reader should see before trusting the figures. Absent if there are none. */
   warnings: z.array(z.string()).optional(),
+  /** All warnings of a question's runs, also those about figures that it does not ask for. */
+  allWarnings: z.array(z.string()).optional(),
   environment,
   /** The time at which the run began, in ISO 8601. */
   startedAt: z.string(),
@@ -152,12 +154,15 @@ export function resultOf(
     ? prepared.notChecked(rows, series)
     : [{ name: "all checks", reason }];
   const pointWarnings = warningsOf(inOrder);
-  const warnings = [
+  const allWarnings = [
     ...lagWarnings(series.lag),
     ...scaleNote(prepared),
     ...exposureWarnings(series.exposure),
     ...pointWarnings.keys(),
   ];
+  // Another release may have measured otherwise, and has chosen its warnings already.
+  const judge = environment.version === RELEASE ? experiment.judge : undefined;
+  const warnings = judge?.({ engine, rows, series, allWarnings }).warnings ?? allWarnings;
   // For a warning that applies to only some points, record which ones, so that the notes of a plot
   // can name them.
   const warned = [...pointWarnings].filter(([, indices]) => indices.length < inOrder.length)
@@ -176,6 +181,7 @@ export function resultOf(
     checks: reason === null ? prepared.checks(rows, series) : [],
     ...(notChecked.length === 0 ? {} : { notChecked }),
     ...warnings.length > 0 && { warnings },
+    ...judge && { allWarnings },
     environment: {
       ...environment,
       points: { done: inOrder.length, total: prepared.pointCount },
@@ -266,7 +272,7 @@ export function answerOf(experiment: Experiment, result: Result): string {
   const part = done < total ? `From ${done} of ${total} points: ` : "";
   const answer = experiment.answer?.(result.rows, valuesOf(experiment, result), result.series) ??
     rangeSentence(experiment, result);
-  return answer === "" ? "" : part + answer;
+  return answer === "" ? "" : [part + answer, ...experiment.judge?.(result).notes ?? []].join(" ");
 }
 
 /**

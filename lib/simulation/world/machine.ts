@@ -92,6 +92,8 @@ export class Machine {
   stepUs = 0;
   /** The time at which the process will have handled all events in its queue, in virtual µs. */
   freeAt = 0;
+  /** The time that all events which have entered the queue take together, in µs. */
+  busyUs = 0;
   /** The last time at which an event left the process's queue, in virtual µs. */
   dequeuedAt = -1;
   clockOffsetUs = CLOCK_START_US;

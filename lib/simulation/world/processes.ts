@@ -213,6 +213,7 @@ export class Processes {
       machine.isTimerQueued = true;
     }
     machine.freeAt = turn + stepUs;
+    machine.busyUs += stepUs;
     const { index: node, boot } = machine;
     world.schedule(Math.ceil(turn), { kind: "arrival", node, boot, event, route, ready: true });
   }
