@@ -33,6 +33,9 @@ export interface Evidence {
    * or anti-entropy. It is 0 in a run without faults.
    */
   readonly roundMs: number;
+  /** True if the run has faults. `mayHint` is true if it also has sloppy quorums. */
+  readonly hasFaults: boolean;
+  readonly mayHint: boolean;
   /**
    * One entry for each period of the run in which an operation began. The list is empty if the
    * operations are independent of each other, so that the run is not cut into periods.
@@ -57,8 +60,10 @@ export interface Period {
  * 1,000 calm periods show that outages take less than 0.4% of the time.
  */
 const CALM_PERIODS_MIN = 1_000;
-/** The number of runs that a figure needs if each run yields only one observation of it. */
-export const RUNS_MIN = 20;
+/** The number of runs without an event from which that event counts as negligible. */
+const RUNS_MIN = 20;
+/** The number of runs with a rare event from which their spread tells how much it matters. */
+export const SEEN_MIN = 3;
 /** The relative precision of recorded latencies: 0.1% of the value. */
 export const RESOLUTION = 0.001;
 
@@ -71,14 +76,16 @@ export function evidenceOf(
   const recurring = scenario.faults.filter(recurs);
   const ownedShare = Math.min(1, scenario.config.n / scenario.nodes.length);
   const reach = Math.max(0, ...recurring.map((fault) => "node" in fault ? ownedShare : 1));
-  const roundMs = roundMsOf(scenario);
-  if (recurring.length === 0 && !hasQueues(scenario)) return { reach, roundMs, periods: [] };
+  const hasFaults = scenario.faults.length > 0;
+  const mayHint = hasFaults && operations.some(({ options }) => options.sloppy);
+  const ofRun = { reach, roundMs: roundMsOf(scenario), hasFaults, mayHint };
+  if (recurring.length === 0 && !hasQueues(scenario)) return { ...ofRun, periods: [] };
   const faultsUs = recurring.map((fault) => usOf(endOf(fault) - fault.atMs));
   const waitUs = hasQueues(scenario) ? usOf(periodOf(operations, stale).maxMs) : 0;
   const lengthUs = Math.max(US_PER_MS, waitUs, ...faultsUs);
   const groups = Map.groupBy(operations, ({ startedAt }) => Math.floor(startedAt / lengthUs));
   const periods = [...groups.values()].map((group) => periodOf(group, stale));
-  return { reach, roundMs, periods };
+  return { ...ofRun, periods };
 }
 
 /**
@@ -182,25 +189,20 @@ export function hasHeavyTail(
  */
 export function isRareAmongRuns(amounts: readonly number[]): boolean {
   const affected = amounts.filter((amount) => amount > 0).length;
-  if (amounts.length < 2 || affected === amounts.length) return false;
-  return affected === 0 ? amounts.length < RUNS_MIN : affected < BEYOND_MIN;
+  if (amounts.length < 2 || affected >= Math.min(SEEN_MIN, amounts.length)) return false;
+  return affected > 0 || amounts.length < RUNS_MIN;
 }
 
 /**
- * Returns true if the confidence interval of a repair time is too narrow to be trusted, given the
- * number of runs.
+ * Returns the time by which one more run that waits for `waitMs` would raise the mean of these
+ * repair times. Returns 0 if enough runs have waited, because their spread then measures that.
  *
- * Suppose that five repairs in six take one round of a second, and the sixth takes two rounds.
- * Three runs then often agree within milliseconds, and yet all miss the mean. So the interval must
- * be wide enough to allow for the share of longer repairs that all runs may have missed.
+ * For example, most runs have nothing left to repair, but every fifth waits a second for a round of
+ * handoff. Five runs then often agree within milliseconds, and yet all miss the mean.
  */
-export function mayHaveMissedSlowRepairs(
-  { roundMs }: Evidence,
-  runs: number,
-  halfWidthMs: number,
-): boolean {
-  const missedShare = 1 - 0.05 ** (1 / runs);
-  return runs > 1 && runs < RUNS_MIN && halfWidthMs < missedShare * roundMs;
+export function unseenWaitMs(waitMs: number, timesMs: readonly number[]): number {
+  const waited = timesMs.filter((ms) => ms > waitMs / 10).length;
+  return waited < Math.min(SEEN_MIN, timesMs.length) ? waitMs / timesMs.length : 0;
 }
 
 /** The number of think times that are sampled to estimate their mean square. */

@@ -12,7 +12,7 @@ import {
   outageShare,
   type Period,
   RESOLUTION,
-  RUNS_MIN,
+  SEEN_MIN,
 } from "./evidence.ts";
 import type { LagEffect } from "./lag.ts";
 import type { Sample } from "./measured_run.ts";
@@ -111,14 +111,13 @@ const LOSS = {
   isUnreliable: ({ counts }: Sample): boolean => counts.runs === 1 && counts.shareAtRisk > 0,
 } as const;
 
-/** The number of runs with a loss from which their spread tells how large a loss can be. */
-const LOSSES_SEEN_MIN = 3;
-
 function percentile(percent: number, title: string, label: string): Definition {
   const of: Definition["of"] = ({ tally }) => tally.latency.percentileMs(percent) ?? NaN;
   const isUnreliable = (sample: Sample): boolean => {
     const ms = of(sample) * (1 - RESOLUTION);
-    const operationsNeeded = Math.round(100 * BEYOND_MIN / (100 - percent));
+    // With several runs, the interval allows for most of what fewer operations leave open.
+    const beyondMin = sample.counts.runs > 1 ? BEYOND_MIN / 2 : BEYOND_MIN;
+    const operationsNeeded = Math.round(100 * beyondMin / (100 - percent));
     return sample.tally.ok < operationsNeeded ||
       isRare(sample.evidence, ({ maxMs }) => maxMs >= ms);
   };
@@ -139,26 +138,11 @@ function meanOfRuns(
 }
 
 /**
- * Returns the uncertainty checks for a percentage whose bad cases come in bursts, as failures do in
- * an outage. `shows` tests whether a period of the run has a bad case.
+ * Returns the allowance for a percentage whose bad cases come in bursts, as failures do in an
+ * outage. `shows` tests whether a period of the run has a bad case.
  */
-function outageChecks(
-  shows: (period: Period) => boolean,
-): Pick<Definition, "isUnreliable" | "outage"> {
-  return {
-    isUnreliable: ({ evidence }) => isRare(evidence, shows),
-    outage: ({ evidence }) => 100 * outageShare(evidence, shows),
-  };
-}
-
-/**
- * Returns true if faults recur, but only seldom made a request fail or take more than twice the
- * median latency.
- */
-function isSeldomDisturbed({ tally, evidence }: Sample): boolean {
-  const slowMs = 2 * (tally.latency.percentileMs(50) ?? 0);
-  return evidence.reach > 0 &&
-    isRare(evidence, ({ failed, maxMs }) => failed > 0 || maxMs > slowMs);
+function outageOf(shows: (period: Period) => boolean): (sample: Sample) => number {
+  return ({ evidence }) => 100 * outageShare(evidence, shows);
 }
 
 /**
@@ -181,20 +165,24 @@ function dependsOnEdges({ counts }: Sample): boolean {
 
 /**
  * Returns a test of whether a latency figure depends on a few slow operations. `share` is the
- * largest part of the variance that the slowest operations may account for. The test is also true
- * if recurring faults have seldom disturbed a request.
+ * largest part of the variance that the slowest operations may account for.
  */
 function dependsOnFewSlow(share: number): (sample: Sample) => boolean {
-  return (sample) =>
-    hasHeavyTail(sample.tally.latency, sample.evidence, share) || isSeldomDisturbed(sample);
+  return ({ tally, evidence }) => hasHeavyTail(tally.latency, evidence, share);
 }
 
 /**
- * Returns true if faults recur and there are too few runs to trust a repair time. However often a
- * fault recurs, each run times only the repair after the last occurrence.
+ * Defines the time of a repair. A single run has no interval, and shows one draw of the wait for
+ * the next round of background work. That matters unless the repair takes many rounds.
  */
-function hasTimedTooFewRepairs({ counts, evidence }: Sample): boolean {
-  return evidence.reach > 0 && counts.runs < RUNS_MIN;
+function repairTime(
+  count: "convergeMs" | "recoverMs",
+): Pick<Definition, "of" | "total" | "isUnreliable"> {
+  return {
+    ...meanOfRuns(count),
+    isUnreliable: ({ counts, evidence }) =>
+      counts.runs === 1 && counts[count] < BEYOND_MIN * evidence.roundMs,
+  };
 }
 
 const DEFINITIONS = {
@@ -205,7 +193,8 @@ const DEFINITIONS = {
     about: "% of the operations that succeeded",
     of: ({ tally }) => 100 * tally.ok / tally.attempted,
     total: ({ tally }) => tally.attempted,
-    ...outageChecks(({ failed }) => failed > 0),
+    isUnreliable: null,
+    outage: outageOf(({ failed }) => failed > 0),
     overTime: "value",
     movedBy: "faults",
     lagEffect: "timeouts",
@@ -229,7 +218,8 @@ const DEFINITIONS = {
     about: "% of successful gets that missed a write acknowledged before they began",
     of: ({ counts }) => 100 * counts.staleReads / counts.reads,
     total: ({ counts }) => counts.reads,
-    ...outageChecks(({ stale }) => stale > 0),
+    isUnreliable: null,
+    outage: outageOf(({ stale }) => stale > 0),
     overTime: "value",
     movedBy: "faults",
     lagEffect: "times",
@@ -243,7 +233,7 @@ const DEFINITIONS = {
     total: ({ counts }) => counts.puts,
     // One coincidence of faults loses many puts at once, and most runs may have none.
     outage: ({ counts: { runs, runsWithLoss, shareAtRisk } }) =>
-      runsWithLoss < Math.min(runs, LOSSES_SEEN_MIN) ? 100 * shareAtRisk / runs ** 2 : 0,
+      runsWithLoss < Math.min(runs, SEEN_MIN) ? 100 * shareAtRisk / runs ** 2 : 0,
   },
   operations: {
     kind: "count",
@@ -263,8 +253,7 @@ const DEFINITIONS = {
     label: "operations a second",
     about: "successful operations of this kind a second",
     of: ({ counts }) => counts.completed / counts.seconds,
-    isUnreliable: (sample) =>
-      isSeldomDisturbed(sample) || isTooShortForQueues(sample) || dependsOnEdges(sample),
+    isUnreliable: (sample) => isTooShortForQueues(sample) || dependsOnEdges(sample),
     total: null,
     overTime: "value",
     movedBy: "load",
@@ -339,8 +328,7 @@ const DEFINITIONS = {
     label: "ms after the load",
     about:
       "from the end of load and faults until the copies are equal without reads; empty if they never are, or too soon to be timed on real processes",
-    ...meanOfRuns("convergeMs"),
-    isUnreliable: hasTimedTooFewRepairs,
+    ...repairTime("convergeMs"),
     overTime: "nothing",
     movedBy: "faults",
     lagEffect: "times",
@@ -360,8 +348,7 @@ const DEFINITIONS = {
     label: "recovery, ms",
     about:
       "from the end of the last fault, or the start of a change of members, until that change is complete, no hint is left, and every owner has the writes acknowledged by then, ms",
-    ...meanOfRuns("recoverMs"),
-    isUnreliable: hasTimedTooFewRepairs,
+    ...repairTime("recoverMs"),
     overTime: "nothing",
     movedBy: "faults",
     lagEffect: "times",

@@ -5,13 +5,14 @@ import { BUCKETS_MAX, type LatencyRecorder } from "../../stats/histogram.ts";
 import { type Estimate, overRuns, shareOf, upperEnd } from "../../stats/intervals.ts";
 import { type Cell, rounded, type Row } from "../experiment.ts";
 import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
-import { isRareAmongRuns, mayHaveMissedSlowRepairs } from "./evidence.ts";
+import { isRareAmongRuns, unseenWaitMs } from "./evidence.ts";
 import {
   type Figure,
   FIGURE_NAMES,
   type FigureKind,
   FIGURES,
   figuresWhere,
+  isRepairTime,
   valueOf,
 } from "./figures.ts";
 import type { Kind, Sample } from "./measured_run.ts";
@@ -62,11 +63,15 @@ class Pool {
   /** Returns the figure's value over all runs, with its 95% confidence interval. */
   estimate(figure: Figure): Estimate {
     const measured = this.value(figure);
-    const { low, high } = overRuns(measured, this.valuesPerRun(figure));
+    const values = this.valuesPerRun(figure);
+    const { low, high } = overRuns(measured, values);
     const half = high - measured;
     const total = FIGURES[figure].total?.(this.sample);
     if (total === undefined) {
-      return { measured, low: Math.max(0, low), high: upperEnd(measured, half) };
+      // A repair may wait for a round of background work, or for the copies of the last put.
+      const waitMs = Math.max(this.sample.evidence.roundMs, this.value("p99") || 0);
+      const unseenMs = isRepairTime(figure) ? unseenWaitMs(waitMs, values) : 0;
+      return { measured, low: Math.max(0, low), high: upperEnd(measured, half, unseenMs) };
     }
     // Runs that have all missed a rare event agree with each other, but do not rule it out. So the
     // interval is at least as wide as the binomial interval of the pooled counts.
@@ -107,11 +112,10 @@ class Pool {
   }
 
   private hasTooFewRuns(figure: Figure): boolean {
-    const { kind, scope } = FIGURES[figure];
-    if (scope === "cluster" && isRareAmongRuns(this.valuesPerRun(figure))) return true;
-    if (kind !== "repair") return false;
-    const { measured, high } = this.estimate(figure);
-    return mayHaveMissedSlowRepairs(this.sample.evidence, this.runs.length, high - measured);
+    const values = this.valuesPerRun(figure);
+    const { hasFaults, mayHint } = this.sample.evidence;
+    const isPossible = values.some(Boolean) || (figure === "hints" ? mayHint : hasFaults);
+    return FIGURES[figure].kind === "work" && isPossible && isRareAmongRuns(values);
   }
 
   private valuesPerRun(figure: Figure): number[] {
