@@ -27,7 +27,7 @@ Deno.test("clients in a region ask its node, and the original's settings stay be
 });
 
 Deno.test("what differs from its default is listed, until only defaults are left", async () => {
-  const scenario = parseScenario({ workload: { operations: 20 } });
+  const scenario = parseScenario({ workload: { operations: 20 }, randomPhases: true });
   const { bench, editor } = await opened({
     question: "q",
     cluster: {

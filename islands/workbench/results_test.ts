@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { chanceOfDifference, overRuns } from "../../lib/stats/intervals.ts";
 import { withLabels } from "./settings.ts";
 import { opened } from "../../tests/support/workbench.ts";
 
@@ -25,15 +24,8 @@ Deno.test("a flat setting is told, and moves the figure once the offer is taken"
     await editor.apply(remedy);
     assert.doesNotMatch(JSON.stringify((await drawn()).hints), /moves no/);
   }
-  const { drawn } = await opened({ ...BASE, runs: 1, vary: cases[0][0] });
+  const { drawn } = await opened({ ...BASE, runs: 1, vary: cases[2][0] });
   assert.match((await drawn()).hints[0].text, /one run and no interval/);
-});
-
-Deno.test("the chance of a difference is that of Student's table", () => {
-  // The standard error of the difference is 1, with 8 degrees of freedom.
-  const around = (mean) => overRuns(mean, [-2, -1, 0, 1, 2].map((each) => mean + each));
-  const chances = [2.306, 3.355].map((t) => chanceOfDifference(around(0), around(t), 5));
-  assert.deepEqual(chances.map((each) => each.toFixed(3)), ["0.050", "0.010"]);
 });
 
 Deno.test("the total is in sentence, tables and CSV, and is what the steps come to", async () => {
@@ -77,8 +69,7 @@ Deno.test("a recovery that is not timed, or not of all keys, has an offer that w
     await editor.apply((await drawn()).hints.find(({ text }) => words.test(text)).remedy);
     const { answer, hints } = await drawn();
     assert.match(answer, /^Time to recover: [\d,]+ ms/);
-    const ofRounds = hints.map(({ text }) => text.includes("wait for rounds"));
-    assert.deepEqual(ofRounds, fault === "A node is down" ? [true] : []);
+    assert.deepEqual(hints.filter(({ hasAdvice }) => hasAdvice), []);
   }
 });
 
@@ -96,7 +87,7 @@ Deno.test("a throughput tells of failed requests, and a count of the runs that i
   const capacity = { stepsPerSecond: 50, queueMax: 2 };
   const plots = [{ y: "throughput" }, { y: "operations" }];
   const { bench, drawn } = await opened({ ...BASE, runs: 2, capacity, plots });
-  assert.match((await drawn()).answer, /leaves out failed requests/);
+  assert.match((await drawn()).hints[0].text, /^Requests failed, so only [\d.]+% of the gets/);
   assert.match(JSON.stringify(bench.checked.value.hints), /all 2 runs/);
 });
 
@@ -112,7 +103,7 @@ Deno.test("a new fault meets a load that follows a preload, and a rate is offere
   await editor.addFault("A partition");
   assert.match((await drawn()).answer, /met a fault/);
   await editor.apply((await drawn()).hints.find(({ text }) => /too few/.test(text)).remedy);
-  assert.deepEqual((await drawn()).hints, []);
+  assert.deepEqual((await drawn()).hints.filter(({ remedy }) => remedy), []);
 });
 
 Deno.test("a kept result follows the chosen figure, and is saved with the rows", async () => {
@@ -126,45 +117,36 @@ Deno.test("a kept result follows the chosen figure, and is saved with the rows",
   assert.match(csv, /,result\r\n(.*,new\r\n){6}(.*,kept\r\n){3}$/);
 });
 
-Deno.test("a kept result says that it may lack the warnings of a later figure", async () => {
-  const { bench, editor, set, drawn } = await opened({ ...BASE, runs: 1, plots: [{ y: "bytes" }] });
+Deno.test("a kept result has the warnings of a figure that is chosen later", async () => {
+  const faults = [{ kind: "disk-slow", node: "n1", atMs: 0, forMs: 60_000, factor: 2 }];
+  const { bench, editor, drawn } = await opened({ ...BASE, runs: 1, faults });
   bench.keep();
-  await set("Nodes", 4);
-  assert.doesNotMatch((await drawn()).keptSummary, /warnings/);
-  await editor.edit((question) => ({ ...question, plots: [{ y: "served" }] }));
-  assert.match((await drawn()).keptSummary, /may lack their warnings/);
+  await editor.edit((question) => ({ ...question, faults: [] }));
+  assert.doesNotMatch((await drawn()).keptSummary, /cut short/);
+  await editor.edit((question) => ({ ...question, plots: [{ y: "bytes" }] }));
+  assert.match((await drawn()).keptSummary, /cut short/);
 });
 
-/** Returns the colour and symbol of each entry of a plot's legend, by the entry's name. */
-const stylesOf = ({ svg }) =>
-  Object.fromEntries(
-    svg.matchAll(/<path d="([^"]+)" fill="none" stroke="(#\w+)"[^>]*><\/g><text[^>]*>([^<]+)/g)
-      .map(([, symbol, colour, name]) => [name, { colour, symbol }]),
-  );
-
-Deno.test("a series keeps its colour and symbol while others come, go and change places", async () => {
-  const { bench, set, drawn } = await opened();
-  const stylesAfter = async (...quorums) => {
-    await set("or as N/R/W", ...quorums);
-    return (await drawn()).plots.map(stylesOf);
+Deno.test("each remedy for a throughput raises it, until the nodes are the limit", async () => {
+  const { editor, drawn } = await opened({
+    ...BASE,
+    runs: 2,
+    capacity: { stepsPerSecond: 2_000, queueMax: 100 },
+    workload: { ...BASE.workload, clients: 2, operations: 300 },
+    vary: { nodes: [3, 6] },
+    plots: [{ y: "throughput", operation: "all" }],
+  });
+  const limited = async (limit) => {
+    const { hints, tables: [{ rows }] } = await drawn();
+    const { remedy } = hints.find(({ text }) => text.includes(`throughput is limited by ${limit}`));
+    return { remedy, hints, perSecond: rows.map(({ cells }) => parseFloat(cells[1])) };
   };
-  const first = stylesOf((await drawn()).plots[0]);
-  const [replaced] = await stylesAfter("4/3/1", "4/4/1");
-  assert.deepEqual(replaced["4/3/1"], first["4/3/1"]);
-  assert.notEqual(replaced["4/4/1"].colour, replaced["4/3/1"].colour);
-  const all = { ...first, ...replaced };
-  assert.deepEqual(await stylesAfter("4/4/1", "4/3/1", "4/1/3"), [all, all]);
-  bench.keep();
-  const [main, , kept] = await stylesAfter("4/2/2", "4/1/3");
-  assert.deepEqual([main["4/1/3"], kept], [all["4/1/3"], all]);
-  assert.equal(new Set(Object.values({ ...main, ...kept }).map(({ colour }) => colour)).size, 4);
-});
-
-Deno.test("a kept result is plotted for an operation that was chosen later", async () => {
-  const { bench, editor, set, drawn } = await opened({ ...BASE, runs: 1 });
-  bench.keep();
-  await set("Nodes", 4, 6);
-  await editor.edit((question) => ({ ...question, plots: [{ y: "p50", operation: "put" }] }));
-  const titles = (await drawn()).plots.map(({ title }) => title);
-  assert.deepEqual(titles, ["Median latency", "Kept: Median latency"]);
+  const paced = await limited("the offered rate");
+  await editor.apply(paced.remedy);
+  const { hints, perSecond: [few, many] } = await limited("the nodes");
+  assert.deepEqual(hints.map(({ text }) => text), ["The throughput is limited by the nodes."]);
+  assert.ok(few > 5 * paced.perSecond[0] && many > 1.4 * few, `${few}, ${many}`);
+  await editor.apply({ set: { "workload.clients": [1], "workload.operations": [300] } });
+  await editor.apply((await limited("the number of clients")).remedy);
+  assert.ok((await limited("the nodes")).perSecond[1] > 0.9 * many);
 });

@@ -141,7 +141,8 @@ const CONFIG: { readonly [field in ConfigField]: Description } = {
     options: {
       "dvv": "dotted version vectors: exactly the concurrent writes become siblings",
       "vector-clock": "plain vector clocks, as in the paper: can create false siblings",
-      "lww": "last writer wins by wall clock: concurrent writes are lost silently",
+      "lww":
+        "last writer wins by timestamp, which is the coordinator's clock, raised above all stamps that it has seen for the key: concurrent writes are lost silently",
     },
   },
   siblingsMax: {

@@ -25,7 +25,7 @@ interface FaultTraits {
    * What others notice most of the fault. Null if it is none of these:
    *
    * - `cut`: the nodes are split into sides, and calls between the sides may get no answer.
-   * - `no-answer`: calls wait until the fault ends. Here and for a `cut`, the workbench advises
+   * - `no-answer`: calls wait until the fault ends. Here and for a `cut`, a question's judge advises
    *   turning gossip on.
    * - `queue`: work queues up, so the latencies of consecutive requests depend on each other.
    * - `no-room`: the node's disk refuses every new key with `NO_SPACE`. `honest-absence` then

@@ -43,6 +43,13 @@ export function mayDestroy(fault: Fault): boolean {
   return isDestroying(fault) || ("torn" in fault && fault.torn > 0);
 }
 
+/** True if the fault leaves calls unanswered. A crash does not: its node refuses calls at once. */
+export function isSilent(fault: Fault): boolean {
+  const { symptom } = FAULTS[fault.kind];
+  return (symptom === "cut" || symptom === "no-answer") &&
+    !("how" in fault && fault.how === "refuse");
+}
+
 /** True if the fault removes a node from the cluster without letting it hand its data over. */
 export function isRemoval(
   fault: Fault,

@@ -11,10 +11,11 @@ export function Hints({ editor }: { readonly editor: Editor }): JSX.Element {
   const dropError = editor.dropError.value;
   const failure = bench.main.value?.status.value.failure;
   const hints = bench.mistake.value === null ? bench.checked.value?.hints ?? [] : [];
-  // The result may already quote a hint to explain a flat curve. That hint is not shown twice.
-  const resultHints = bench.isOutdated.value ? [] : bench.drawing.value?.hints ?? [];
-  const otherHints = hints.filter(({ text }) =>
-    !resultHints.some((each) => each.text.endsWith(text))
+  // A result repeats the hints that still hold, and may quote one to explain a flat curve.
+  const resultHints = bench.isOutdated.value ? undefined : bench.drawing.value?.hints;
+  const otherHints = hints.filter(({ text, foretellsFailures }) =>
+    resultHints === undefined ||
+    !foretellsFailures && !resultHints.some((each) => each.text.endsWith(text))
   );
   return (
     <>

@@ -9,7 +9,7 @@
  * period counts as one observation.
  */
 import { FAULTS } from "../../faults/fault_table.ts";
-import { isInGroup, mayDestroy } from "../../faults/fault_traits.ts";
+import { isInGroup, isSilent, mayDestroy } from "../../faults/fault_traits.ts";
 import { endOf, type Fault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs, singleFaults } from "../../faults/recurrence.ts";
@@ -33,6 +33,8 @@ export interface Evidence {
    * or anti-entropy. It is 0 in a run without faults.
    */
   readonly roundMs: number;
+  /** The longest time for which one occurrence of a recurring fault can leave calls unanswered. */
+  readonly stallMs: number;
   /** True if the run has faults. `mayHint` is true if it also has sloppy quorums. */
   readonly hasFaults: boolean;
   readonly mayHint: boolean;
@@ -78,7 +80,14 @@ export function evidenceOf(
   const reach = Math.max(0, ...recurring.map((fault) => "node" in fault ? ownedShare : 1));
   const hasFaults = scenario.faults.length > 0;
   const mayHint = hasFaults && operations.some(({ options }) => options.sloppy);
-  const ofRun = { reach, roundMs: roundMsOf(scenario), hasFaults, mayHint };
+  const stallsMs = recurring.filter(isSilent).map((fault) => endOf(fault) - fault.atMs);
+  const ofRun = {
+    reach,
+    roundMs: roundMsOf(scenario),
+    stallMs: Math.max(0, ...stallsMs),
+    hasFaults,
+    mayHint,
+  };
   if (recurring.length === 0 && !hasQueues(scenario)) return { ...ofRun, periods: [] };
   const faultsUs = recurring.map((fault) => usOf(endOf(fault) - fault.atMs));
   const waitUs = hasQueues(scenario) ? usOf(periodOf(operations, stale).maxMs) : 0;
@@ -149,6 +158,15 @@ export function isRare(
   // faults the effect is a long queue, which is not rare if half of the periods have it.
   const needed = faultsRecur ? 2 * BEYOND_MIN : Math.min(BEYOND_MIN, periods.length / 2);
   return affected < needed;
+}
+
+/**
+ * Returns true if recurring faults can stall requests, but have seldom done so. For example, only
+ * two pauses at once stall a get with R=2. Runs that have seen none agree on a mean that is too low.
+ */
+export function isSeldomStalled({ stallMs, periods }: Evidence): boolean {
+  const stalled = periods.filter(({ failed, maxMs }) => failed > 0 || maxMs > stallMs / 4).length;
+  return stallMs > 0 && stalled < BEYOND_MIN && periods.length < CALM_PERIODS_MIN;
 }
 
 /**

@@ -29,7 +29,7 @@ Deno.test("exposure: a slower load meets less of a fault, and the answer says so
 
 Deno.test("exposure: a fault of varied length is no mistake, and a lasting one has no share", async () => {
   const varied = await ask({ ...paced, vary: { "faults[0].forMs": [500, 2_000] } });
-  assert.equal(varied.warnings, undefined);
+  assert.doesNotMatch(varied.allWarnings.join(), /differ in length/);
   const faults = [{ ...FILE.faults[0], atMs: 0 }];
   const lasting = await ask({ ...paced, faults, durationMs: 2_000 });
   assert.equal(lasting.series.exposure, undefined);
@@ -65,7 +65,10 @@ Deno.test("exposure: an update whose get fails sends no put, and the run says so
     faults: [{ ...FILE.faults[0], forMs: 100 }],
   });
   assert.match(`${brief.warnings}`, /served leaves out the put/);
-  assert.equal((await withActs({ get: 1, "put-with-context": 1 })).warnings, undefined);
+  assert.doesNotMatch(
+    `${(await withActs({ get: 1, "put-with-context": 1 })).warnings}`,
+    /leaves out/,
+  );
 });
 
 Deno.test("exposure: it is told for any plotted figure of requests", async () => {

@@ -9,6 +9,7 @@ import { BEYOND_MIN } from "../report/estimates.ts";
 import {
   hasHeavyTail,
   isRare,
+  isSeldomStalled,
   outageShare,
   type Period,
   RESOLUTION,
@@ -165,10 +166,12 @@ function dependsOnEdges({ counts }: Sample): boolean {
 
 /**
  * Returns a test of whether a latency figure depends on a few slow operations. `share` is the
- * largest part of the variance that the slowest operations may account for.
+ * largest part of the variance that the slowest operations may account for. The test is also true
+ * if recurring faults have seldom stalled a request.
  */
 function dependsOnFewSlow(share: number): (sample: Sample) => boolean {
-  return ({ tally, evidence }) => hasHeavyTail(tally.latency, evidence, share);
+  return ({ tally, evidence }) =>
+    hasHeavyTail(tally.latency, evidence, share) || isSeldomStalled(evidence);
 }
 
 /**
@@ -253,7 +256,8 @@ const DEFINITIONS = {
     label: "operations a second",
     about: "successful operations of this kind a second",
     of: ({ counts }) => counts.completed / counts.seconds,
-    isUnreliable: (sample) => isTooShortForQueues(sample) || dependsOnEdges(sample),
+    isUnreliable: (sample) =>
+      isSeldomStalled(sample.evidence) || isTooShortForQueues(sample) || dependsOnEdges(sample),
     total: null,
     overTime: "value",
     movedBy: "load",

@@ -29,7 +29,7 @@ Deno.test("figures: a calm load has those that can be counted on paper, without 
     hints: 0,
     convergeMs: 0,
     siblings: null,
-    tooFew: "p99 p999",
+    tooFew: "p99 p999 convergeMs recoverMs p95",
   });
   // The coordinator takes 5 of a put's 11 steps, and sends two copies in base64.
   const expected = { throughput: 100, messages: 400, busiest: 15 / 11, bytes: 200 * 4_200 };
@@ -85,7 +85,7 @@ Deno.test("figures: a run says where it has not measured what was asked", async 
   });
   assert.match(
     warnings.join("\n"),
-    /^At 1 of 2 .* cut off.*\n.*faults\[0\] never began.*\n.*faults\[1\] is due fewer.*$/,
+    /^Varying .*\nAt 1 of 2 .* cut off.*\n.*faults\[0\] never began.*\n.*faults\[1\] is due fewer.*$/,
   );
 });
 
@@ -177,9 +177,9 @@ Deno.test("lag: only the checks that it spoils are not checked", async () => {
     [{ clientLagMs: 90, lagP99Ms: 400 }, "p50,p99,served", /clients by 90 ms/],
   ];
   for (const [lag, spoiled, warning] of cases) {
-    const { notChecked = [], warnings = [] } = await ask(file, "1", [IDLE, { ...IDLE, ...lag }]);
+    const { notChecked = [], warnings } = await ask(file, "1", [IDLE, { ...IDLE, ...lag }]);
     assert.equal(notChecked.map(({ name }) => name).join(), spoiled);
-    assert.match(warnings.join(), warning);
+    assert.match(warnings.filter((text) => !text.startsWith("Varying nodes")).join(), warning);
   }
 });
 
@@ -239,8 +239,11 @@ Deno.test("figures: a reply that arrives twice has its bytes twice", async () =>
   }
 });
 
-Deno.test("figures: a mean of few runs is marked if a run has nothing of it", async () => {
-  const { rows: [row] } = await ask({ workload: PUTS, runs: 3 });
+Deno.test("figures: a mean of few runs is marked if faults may cause what no run has seen", async () => {
+  assert.doesNotMatch((await ask({ workload: PUTS, runs: 3 })).rows[0].tooFew, /repairBytes/);
+  const faults = [{ kind: "restart", node: "n1", atMs: 0 }];
+  const { rows: [row] } = await ask({ workload: PUTS, runs: 3, faults });
+  assert.doesNotMatch(row.tooFew, /hints/, "strict quorums make no hints");
   assert.equal(row.repairBytesHigh, 0);
   assert.match(row.tooFew, /repairBytes/);
   assert.doesNotMatch(row.tooFew, /messages/);
@@ -288,7 +291,7 @@ Deno.test("figures: lost says where it is without puts, and if other owners have
     checks: [{ figure: "lost", most: 0 }],
   });
   assert.equal(series.all[0].lost, 33.33);
-  assert.match(`${warnings}`, /another owner has.*only the row of all operations/);
+  assert.match(`${warnings}`, /another owner has.*only in the row of all operations/);
 });
 
 Deno.test("figures: lost of all operations needs no put, and no warning", async () => {

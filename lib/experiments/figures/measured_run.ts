@@ -168,7 +168,14 @@ export class MeasuredRun {
     if (span !== undefined) {
       // A span reports what happened at that time, and estimates no long-run average. So it gets
       // empty evidence, which never marks a figure as having seen too few outages.
-      const evidence = { reach: 0, roundMs: 0, hasFaults: false, mayHint: false, periods: [] };
+      const evidence = {
+        reach: 0,
+        roundMs: 0,
+        stallMs: 0,
+        hasFaults: false,
+        mayHint: false,
+        periods: [],
+      };
       return { tally, counts, evidence, whyEmpty: new Set(), spanSeconds: seconds };
     }
     const evidence = evidenceOf(scenario, this.operations.filter(isOfKind), this.stale);

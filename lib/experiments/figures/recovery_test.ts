@@ -19,6 +19,8 @@ async function answer(file) {
   return { ...row, warnings: warnings.join("\n"), checks, notChecked };
 }
 
+const plotsOf = (...figures) => ({ plots: figures.map((y) => ({ y })) });
+
 function assertNear(value, model, share = 0.011) {
   assert.ok(value !== null && Math.abs(value - model) <= share * model, `${value} for ${model}`);
 }
@@ -134,7 +136,8 @@ Deno.test("bandwidth: spares the preload and the clients, and lasts through the 
 
 Deno.test("warnings: a fault that is cut short has a remedy that works", async () => {
   const faults = [{ kind: "bandwidth", bytesPerSecond: 1e6, atMs: 0, forMs: 200 }, DEAF];
-  const file = { ...FAST, workload: script([150, "put"]), faults };
+  const file = { ...FAST, workload: script([150, "put"]), faults, ...plotsOf("bytes") };
+  assert.equal((await answer({ ...file, ...plotsOf("p50") })).warnings, "");
   assert.match(
     (await answer(file)).warnings,
     /faults\[0\].* cut short.*network.bytesPerSecond.*\n.*faults\[1\].* cut short.*endWhenIdle/,
@@ -145,7 +148,14 @@ Deno.test("warnings: a fault that is cut short has a remedy that works", async (
 Deno.test("warnings: a run that ends before its repair says what that does to lost", async () => {
   const config = { antiEntropyIntervalMs: 600_000, gossipIntervalMs: 1_000 };
   const workload = script([150, "put"], [300, "get", "other"]);
-  const row = await answer({ ...FAST, config, workload, faults: [DEAF], convergeWithinMs: 1_000 });
+  const row = await answer({
+    ...FAST,
+    config,
+    workload,
+    faults: [DEAF],
+    convergeWithinMs: 1_000,
+    ...plotsOf("bytes", "lost"),
+  });
   assert.equal(row.lost, 33.33);
   assert.match(row.warnings, /traffic is incomplete.*\n.*lost may count copies/);
 });
@@ -176,7 +186,11 @@ Deno.test("convergeMs: waits for a range that takes longer than two timeouts to 
 });
 
 Deno.test("warnings: a join that goes on after the traffic was counted", async () => {
-  const file = { ...CHANGING, faults: [{ kind: "join", node: "s1", atMs: 100 }] };
+  const file = {
+    ...CHANGING,
+    faults: [{ kind: "join", node: "s1", atMs: 100 }],
+    ...plotsOf("repairBytes"),
+  };
   assert.match((await answer(file)).warnings, /faults\[0\] \(join\) went on after/);
   const whole = await answer({ ...file, endWhenIdle: false, durationMs: 60_000 });
   assert.ok(whole.warnings === "" && whole.repairBytes > 100_000, JSON.stringify(whole));
@@ -252,9 +266,10 @@ Deno.test("warnings: a join or a wipe is over only when its ranges have moved", 
 Deno.test("warnings: a value that takes longer than a timeout needs a longer timeout", async () => {
   const file = {
     ...CHANGING,
-    workload: { ...CHANGING.workload, keys: 2, valueBytes: 30_000 },
+    workload: { ...CHANGING.workload, keys: 2, valueBytes: 30_000, acts: { get: 1 } },
     faults: [{ kind: "replace", node: "n1", by: "s1", atMs: 100 }],
     convergeWithinMs: 40_000,
+    ...plotsOf("repairBytes"),
   };
   assert.match((await answer(file)).warnings, /raise config.timeoutMs/);
   const wide = await answer({ ...file, network: { bytesPerSecond: 1e8 }, convergeWithinMs: 1 });
@@ -264,11 +279,14 @@ Deno.test("warnings: a value that takes longer than a timeout needs a longer tim
   assert.ok(patient.recoverMs > 8_000 && patient.warnings === "", JSON.stringify(patient));
 });
 
-Deno.test("recoverMs: a few runs that agree are marked if a lost call could add a timeout", async () => {
-  const workload = script([150, "put"], [500, "put-with-context"]);
+Deno.test("recoverMs: a few runs that agree allow for a lost call that adds a timeout", async () => {
+  const workload = script([150, "put"], [250, "put-with-context"]);
   const file = { ...FAST, ...LONG, workload, faults: [DEAF] };
-  assert.match((await answer({ ...file, runs: 3 })).tooFew, /recoverMs/);
-  assert.doesNotMatch((await answer({ ...file, runs: 20 })).tooFew, /recoverMs/);
+  const [one, few, many] = await Array.fromAsync([1, 3, 20], (runs) => answer({ ...file, runs }));
+  assert.match(one.tooFew, /recoverMs/);
+  assert.doesNotMatch(few.tooFew, /recoverMs/);
+  assert.ok(few.recoverMs < 100 && few.recoverMsHigh > 2_000, JSON.stringify(few));
+  assert.ok(many.recoverMsHigh < 500, JSON.stringify(many));
 });
 
 Deno.test("warnings: a wipe long before the load is named, although a later fault is timed", async () => {
@@ -286,18 +304,19 @@ Deno.test("warnings: the traffic of the load alone calls for no longer timeout",
     workload: { rate: 20, operations: 200, keys: 1e6, valueBytes: 1_000, acts: { put: 1 } },
     faults: [{ ...DEAF, forMs: 1_000 }],
     convergeWithinMs: 1_000,
+    ...plotsOf("bytes"),
   });
   assert.match(warnings, /raise convergeWithinMs/);
   assert.doesNotMatch(warnings, /timeoutMs/);
 });
 
-Deno.test("warnings: a repair that waits for a round depends on when its fault ends", async () => {
+Deno.test("warnings: with fixed phases, a repair depends on when its fault ends", async () => {
   const config = { antiEntropyIntervalMs: 1_000 };
-  const file = { ...FAST, ...LONG, config, workload: script([150, "put"]) };
+  const file = { ...FAST, ...LONG, config, workload: script([150, "put"]), randomPhases: false };
   const [short, long] = await Array.fromAsync(
     [100, 600],
     (forMs) => answer({ ...file, faults: [{ ...DEAF, forMs }] }),
   );
   assertNear(short.recoverMs - long.recoverMs, 500, 0.05);
-  assert.match(short.warnings, /recoverMs depends on when the last fault ends/);
+  assert.match(short.warnings, /its time depends on when the last fault ends/);
 });

@@ -43,21 +43,22 @@ Deno.test("stale: a get can miss a delete that had no context", async () => {
 Deno.test("stale: a run says if a delete without an answer excuses its gets", async () => {
   const workload = script([0, "delete-blind", "n1"], [9_000, "put", "n1"], [9_005, "get", "n2"]);
   const faults = [{ kind: "loss", to: ["clients"], probability: 1, atMs: 0, forMs: 100 }];
-  const unsure = await ask({ ...PARTIAL, workload, faults });
+  const unsure = await ask({ ...PARTIAL, workload, faults, plots: [{ y: "stale" }] });
   assert.match(unsure.warnings.join(), /stale may be too low/);
   const sure = await ask({ ...PARTIAL, workload });
   assert.deepEqual([sure.rows[0].stale, sure.warnings], [100, undefined]);
 });
 
-Deno.test("stale and lost: say that they count what lww has overwritten unread", async () => {
-  const answer = (mode, act) =>
+Deno.test("stale: says that it counts what vector clocks have overwritten unread", async () => {
+  const answer = (mode) =>
     ask({
       config: { mode },
-      workload: script([0, "put", "n1"], [50, act, "n1"], [99, "get", "n1"]),
+      plots: [{ y: "stale" }, { y: "lost" }],
+      workload: { keys: 1, clients: 8, operations: 300, acts: { update: 1, put: 1 } },
     });
-  const { rows: [get], warnings } = await answer("lww", "put");
-  assert.equal(get.stale, 100);
-  assert.match(`${warnings}`, /stale counts .*lww.*lost counts .*lww/);
-  assert.equal((await answer("lww", "update")).warnings, undefined);
-  assert.equal((await answer("dvv", "put")).warnings, undefined);
+  const { warnings } = await answer("vector-clock");
+  assert.match(`${warnings}`, /stale counts .*vector-clock/);
+  for (const mode of ["lww", "dvv"]) {
+    assert.doesNotMatch((await answer(mode)).allWarnings.join(), /counts a value/);
+  }
 });

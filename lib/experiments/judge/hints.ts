@@ -7,8 +7,7 @@ import type { Engine } from "../experiment.ts";
 import type { Definition } from "../questions/definition.ts";
 import { plottedFigures } from "../questions/summary.ts";
 import type { Value } from "../questions/varied.ts";
-import { kindsWith } from "../../faults/fault_table.ts";
-import { isStopped } from "../../faults/fault_traits.ts";
+import { isSilent, isStopped } from "../../faults/fault_traits.ts";
 import { onEachNodeOfZone } from "../../faults/targets.ts";
 import { DISK_DEFAULT, type Scenario } from "../../simulation/scenario/scenario.ts";
 import { formatCount, plural } from "../../text/format.ts";
@@ -28,6 +27,8 @@ export interface Hint {
   readonly hasAdvice?: true;
   /** True if the text explains the figures, and casts no doubt on them. */
   readonly isNote?: true;
+  /** True if the text foretells failed requests, so that a result without any refutes it. */
+  readonly foretellsFailures?: true;
 }
 
 /** A valid question's definition, with the scenario of each of its points. */
@@ -146,21 +147,16 @@ function forwardHint(parsed: ParsedQuestion): Hint | null {
   };
 }
 
-/**
- * The faults that leave calls unanswered. A crash is not among them: a crashed node refuses calls
- * at once.
- */
-const SILENT_FAULTS = kindsWith(({ symptom }) => symptom === "cut" || symptom === "no-answer");
-
 function gossipHint(parsed: ParsedQuestion): Hint | null {
   const { faults } = parsed.first;
   if (parsed.scenarios.some(({ config }) => config.gossipIntervalMs > 0)) return null;
-  if (!faults.some(({ kind }) => SILENT_FAULTS.includes(kind))) return null;
+  if (!faults.some(isSilent)) return null;
   if (!parsed.asked.some(({ figure }) => isOfRequests(figure))) return null;
   return {
     text:
       "Gossip is off, so nodes keep waiting for those that they cannot reach, and even sloppy quorums time out.",
     remedy: { label: "Turn it on", set: { "config.gossipIntervalMs": [200] } },
+    foretellsFailures: true,
   };
 }
 
@@ -174,6 +170,7 @@ function deadNodeHint(parsed: ParsedQuestion): Hint | null {
   return {
     text: "Clients also ask nodes that are down, and those requests fail with any N, R and W.",
     remedy: { label: "Let them try another node", set: { "workload.failover": [true] } },
+    foretellsFailures: true,
   };
 }
 

@@ -24,7 +24,11 @@ export function judge(parsed: ParsedQuestion, result: Judged): Hint[] {
   ];
   // A finding may quote a hint to explain a flat curve. That hint is not repeated.
   const isQuoted = ({ text }: Hint): boolean => found.some((each) => each.text.endsWith(text));
-  return [...found, ...hintsOf(parsed).filter((hint) => !isQuoted(hint))];
+  const hasFailures = result.rows.some(({ served }) => served !== 100);
+  const foreseen = hintsOf(parsed).filter(({ foretellsFailures }) =>
+    hasFailures || !foretellsFailures
+  );
+  return [...found, ...foreseen.filter((hint) => !isQuoted(hint))];
 }
 
 /** Returns the findings as sentences for a terminal or a report, which have no buttons. */

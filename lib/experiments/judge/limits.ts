@@ -17,7 +17,7 @@ const WORDS: Readonly<Record<Limit, string>> = {
 };
 const PLACES_NAMED_MAX = 4;
 /** A remedy offers this multiple of the clients that would just keep the busiest node busy. */
-const CLIENTS_MARGIN = 2;
+const CLIENTS_MARGIN = 4;
 /** A throughput needs about this many operations of each client to be measured well. */
 const OPERATIONS_PER_CLIENT = 60;
 /** The events that one request may have waiting at a node. */

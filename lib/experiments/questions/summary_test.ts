@@ -1,45 +1,49 @@
 import assert from "node:assert/strict";
 import { ask } from "../../../tests/support/own_results.ts";
+import { chanceOfDifference } from "../../stats/intervals.ts";
 import { readDefinition } from "./definition.ts";
 import { answerSentence, summaryTable } from "./summary.ts";
 import { plotSvg } from "../report/plot_svg.ts";
 
-Deno.test("the answer names both ends, and says if chance can explain their difference", () => {
+Deno.test("the answer names both ends, and compares them run by run", () => {
   const definition = readDefinition({
     question: "?",
+    runs: 3,
     vary: { "config.r": [1, 2] },
     plots: [{ y: "served" }],
   });
-  const answer = (...rows) =>
-    answerSentence(definition, {
-      rows: rows.map((row, i) => ({ r: i + 1, operation: "get", ...row })),
-      series: {},
-    });
-  const high = { served: 99.98, servedLow: 90 };
+  const rowOf = (row, i) => ({ r: i + 1, operation: "get", ...row });
+  const answer = (rows, ...ofRuns) => {
+    const runs = ofRuns.flatMap((own, i) => own.map((served, run) => rowOf({ served, run }, i)));
+    return answerSentence(definition, { rows: rows.map(rowOf), series: { runs } });
+  };
   assert.equal(
-    answer(high, { served: 80, servedHigh: 85 }),
+    answer([{ served: 99.98, servedLow: 90 }, { served: 80, servedHigh: 85 }]),
     "Operations served: for gets from 80% (R=2) to 99.98% (R=1).",
   );
-  assert.match(answer(high, { served: 80, servedHigh: 95 }), /intervals that overlap/);
-  assert.match(answer({ served: null }), /no point has a value/);
+  const overlapping = [{ served: 80, servedLow: 55 }, { served: 75, servedHigh: 100 }];
+  assert.match(answer(overlapping, [70, 80, 90], [65, 74, 86]), /holds run by run/);
+  assert.match(answer(overlapping, [70, 80, 90], [86, 74, 65]), /may be chance/);
+  assert.match(answer([{ served: null }]), /no point has a value/);
 });
 
-Deno.test("a figure of the successes does not hide the failures, and has no empty rows", () => {
+Deno.test("the chance of a difference is that of Student's table", () => {
+  for (const [runs, t] of [[2, 12.706], [3, 4.303], [4, 3.182], [5, 2.776], [10, 2.262]]) {
+    // These differences have the standard error 1.
+    const offsets = [1, -1, ...Array(runs - 2).fill(0)];
+    const differences = offsets.map((each) => t + each * Math.sqrt(runs * (runs - 1) / 2));
+    assert.equal(chanceOfDifference(t, differences).toFixed(3), "0.050");
+  }
+});
+
+Deno.test("the table has each kind of operation that failed, and no other empty rows", () => {
   const definition = readDefinition({ question: "?", plots: [{ y: "stale" }] });
-  const rows = [{ operation: "get", stale: 2, served: 9.4 }, {
-    operation: "put",
-    stale: null,
-    served: 1,
-  }];
-  assert.match(
-    answerSentence(definition, { rows, series: {} }),
-    /leaves out failed.* 9.4% of the gets/,
-  );
-  assert.deepEqual(summaryTable(definition, { rows, series: {} }).rows.map(Object.values), [[
-    "get",
-    2,
-    9.4,
-  ]]);
+  const table = (served) => {
+    const rows = [{ operation: "get", stale: 2, served: 100 }, { operation: "put", served }];
+    return summaryTable(definition, { rows, series: {} }).rows.map(Object.values);
+  };
+  assert.deepEqual(table(100), [["get", 2]]);
+  assert.deepEqual(table(64), [["get", 2, 100], ["put", null, 64]]);
 });
 
 Deno.test("sd is that of a uniform delay, its width over the root of 12", async () => {

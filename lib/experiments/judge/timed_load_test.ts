@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { NEVER_BEGAN } from "../../../lib/experiments/figures/fault_warnings.ts";
-import { readYcsb } from "../../../lib/readers/ycsb.ts";
-import { parseScenario } from "../../../lib/simulation/scenario/scenario.ts";
+import { NEVER_BEGAN } from "../figures/fault_warnings.ts";
+import { readYcsb } from "../../readers/ycsb.ts";
+import { parseScenario } from "../../simulation/scenario/scenario.ts";
 import { withRemedy } from "./warnings.ts";
 
 Deno.test("a longer load raises each limit that a YCSB file sets", () => {

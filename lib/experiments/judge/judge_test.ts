@@ -1,0 +1,99 @@
+/** Tests the judge as the command shows it. `results_test.ts` of the workbench tests its buttons. */
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
+import { ask } from "../../../tests/support/own_results.ts";
+import { customExperiment } from "../questions/custom_experiment.ts";
+import { answerOf } from "../report/result.ts";
+
+const LOAD = { operations: 300, rate: 100, routing: "balancer", acts: { get: 1, put: 1 } };
+const BASE = { question: "?", runs: 3, network: { latency: "all=exp(1)" }, workload: LOAD };
+const CAPACITY = { stepsPerSecond: 1_000, queueMax: 1_000 };
+
+async function judged(figure, file) {
+  const question = { ...BASE, plots: [{ y: figure }], ...file };
+  const { plots: _, ...result } = await ask(question);
+  const answer = answerOf(customExperiment(question), result);
+  return { ...result, answer, said: (result.warnings ?? []).join("\n") };
+}
+
+Deno.test("judge: failed puts are said beside a figure of gets, and the setting is not flat", async () => {
+  const file = {
+    faults: [{ kind: "crash", everyMs: 300, downMs: 300 }],
+    vary: { quorums: ["3/2/2", "3/1/3"] },
+  };
+  const { said, answer } = await judged("stale", file);
+  match(said, /^Requests failed, so as few as .* of the puts \(3\/1\/3\) were served\.$/);
+  doesNotMatch(answer, /moves no/);
+  equal((await judged("served", file)).said, "");
+});
+
+Deno.test("judge: a throughput says what limits it", async () => {
+  const closed = (clients) => ({ ...LOAD, rate: undefined, clients });
+  const narrow = { latency: "1", bytesPerSecond: 10_000 };
+  const cases = [
+    ["the offered rate", { capacity: CAPACITY }],
+    ["the number of clients, which", { capacity: CAPACITY, workload: closed(1) }],
+    ["the nodes", { capacity: CAPACITY, workload: closed(60) }],
+    ["the nodes", { capacity: CAPACITY, workload: { ...LOAD, rate: 2_000 } }],
+    ["the bandwidth", { network: narrow, workload: { ...LOAD, rate: 500 } }],
+    ["the number of clients, or by the bandwidth", { network: narrow, workload: closed(20) }],
+    ["the requests that fail", {
+      config: { r: 3, w: 3 },
+      faults: [{ kind: "crash", node: "n1", atMs: 0, downMs: 9_000 }],
+    }],
+  ];
+  for (const [limit, file] of cases) {
+    const { answer } = await judged("throughput", { ...file, runs: 1 });
+    ok(answer.includes(`The throughput is limited by ${limit}`), answer);
+  }
+  doesNotMatch((await judged("p50", { capacity: CAPACITY })).answer, /limited/);
+});
+
+Deno.test("judge: a setting that the model cannot feel says so", async () => {
+  const disks = { capacity: CAPACITY, vary: { "disk.store": ["0.2", "20"] } };
+  match((await judged("throughput", disks)).said, /disks have no queue/);
+  equal((await judged("p50", disks)).said, "");
+  const sizes = { vary: { "workload.valueBytes": [10, 5_000] } };
+  match(
+    (await judged("p50", sizes)).said,
+    /no figure here at all.*: set network.bytesPerSecond to/,
+  );
+});
+
+Deno.test("judge: a warning needs a figure that it bears on, in a plot or a check", async () => {
+  const faults = [{ kind: "disk-slow", node: "n1", atMs: 0, forMs: 60_000, factor: 50 }];
+  const unasked = await judged("p50", { faults });
+  equal(unasked.said, "");
+  match(unasked.allWarnings.join(), /cut short/);
+  match((await judged("convergeMs", { faults })).said, /cut short/);
+  match(
+    (await judged("p50", { faults, checks: [{ figure: "bytes", least: 0 }] })).said,
+    /cut short/,
+  );
+});
+
+Deno.test("judge: no hint foretells failures beside a table without any", async () => {
+  const workload = { ...LOAD, routing: "any" };
+  const crashAt = (atMs) => [{ kind: "crash", node: "n1", atMs, downMs: 500 }];
+  match((await judged("served", { workload, faults: crashAt(100) })).said, /nodes that are down/);
+  doesNotMatch((await judged("served", { workload, faults: crashAt(9e4) })).said, /that are down/);
+});
+
+Deno.test("loss: runs that saw none allow for the runs that were not seen", async () => {
+  const wipe = { kind: "wipe", node: "*", atMs: 500, downMs: 100 };
+  const rowWith = async (faults, runs) => {
+    const { series: { all: [row] } } = await judged("lost", {
+      nodes: 10,
+      runs,
+      config: { w: 3, partitioning: "random-tokens", tokensPerNode: 1 },
+      workload: { keys: 20, preload: true, startMs: 400, operations: 5, rate: 10 },
+      faults,
+    });
+    return row;
+  };
+  // Three of ten disks hold all copies of 1/120 of the keys, and are neighbours in 1/12 of the runs.
+  const three = await rowWith([wipe, wipe, wipe], 4);
+  deepEqual([three.lost, three.runsWithLoss, three.runsWithLossHigh], [0, 0, 48.99]);
+  const two = await rowWith([wipe, wipe], 4);
+  ok(three.lostHigh > 25 && two.lostHigh < 5, `${three.lostHigh}, ${two.lostHigh}`);
+  match((await rowWith([wipe, wipe, wipe], 1)).tooFew, /lost.*runsWithLoss/);
+});
