@@ -17,6 +17,7 @@ import { KvWriter } from "./deno_kv/kv_writer.ts";
 import { UnreadableFrame } from "./format/record_frame.ts";
 import { type AsideLabel, type RecordStore, StorageError, type StorageReport } from "./storage.ts";
 import { formatOfFile, MIGRATED_FORMAT, requireFormat } from "./format/store_format.ts";
+import { openDenoKv } from "./disk/database_path.ts";
 
 /**
  * The default limit of the cache for small records, which holds 1.4 million records with values of
@@ -68,7 +69,7 @@ export interface OpenStorageOptions {
    * "outdated".
    */
   readonly isUnused?: boolean | undefined;
-  /** Opens the database; tests replace it. Default: `Deno.openKv`. */
+  /** Opens the database; tests replace it. Default: Deno KV. */
   readonly openKv?: (location: string) => Promise<Deno.Kv>;
   /** Measures the disk; tests replace it. */
   readonly diskGauge?: DiskGauge;
@@ -88,7 +89,7 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
     if (news.kind === "write-failed" && isFile(location)) noteFailure(location, news.reason);
     options.report?.(news);
   };
-  const openKv = options.openKv ?? Deno.openKv;
+  const openKv = options.openKv ?? openDenoKv;
   const open = async (space: DiskSpace | null, dataId: AssignedId, release: () => void) => {
     const opening = openKv(location).catch((error) => {
       throw cannotOpen(location, error);
@@ -217,7 +218,7 @@ async function prepareFile(space: DiskSpace, isSuspect: boolean): Promise<void> 
  * Throws the same errors as opening the store.
  */
 async function isSoundStore(path: string): Promise<boolean> {
-  using kv = await Deno.openKv(path);
+  using kv = await openDenoKv(path);
   await requireOwn(kv);
   const { table } = await KvTable.open(kv, 0);
   return await readIdentity(new KvDocuments(table, new KvWriter(table, () => {}))) !== null;

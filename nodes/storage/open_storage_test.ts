@@ -108,3 +108,13 @@ Deno.test("a store behind a link misses the write-ahead log beside the link's ta
     }
   });
 });
+
+Deno.test("a store is created and opened again in a directory behind a link", async () => {
+  await withFile(async (location) => {
+    const link = join(dirname(location), "link");
+    await Deno.symlink(dirname(location), link);
+    const dataId = await storeOneRecord(join(link, "node.sqlite3"));
+    assert.equal(await storeOneRecord(join(link, "node.sqlite3")), dataId);
+    assert.equal(await storeOneRecord(location), dataId);
+  });
+});

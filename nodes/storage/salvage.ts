@@ -2,12 +2,13 @@
  * Copies the readable part of a damaged store into a new file that opens. The new file may lack
  * records without any sign of it, so it is fit for an export, but never for running a node.
  */
-import { DatabaseSync, type SQLOutputValue } from "node:sqlite";
+import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { GroupReader } from "./deno_kv/group_reader.ts";
 import { BYTES_ENCODING, createDatabase } from "./disk/kv_layout.ts";
 import { MARK_KEY, readMark } from "./log/commit_mark.ts";
 import { earlierHeads, emptyPage, hasHeads, pageKey } from "./log/record_pages.ts";
 import { extentOnDisk, storedPage } from "./log/stored_pages.ts";
+import { openDenoKv, openSqlite } from "./disk/database_path.ts";
 
 /**
  * After a damaged row, this many further row ids are tried before the rest of the file is given up.
@@ -26,8 +27,8 @@ const LENIENT = { open: true, defensive: false };
 export async function salvage(damaged: string, target: string): Promise<number> {
   await createDatabase(target);
   {
-    using from = new DatabaseSync(damaged, LENIENT);
-    using to = new DatabaseSync(target);
+    using from = openSqlite(damaged, LENIENT);
+    using to = openSqlite(target);
     const insert = to.prepare(
       `INSERT OR IGNORE INTO kv (k, v, v_encoding, version) VALUES (?, ?, ${BYTES_ENCODING}, ?)`,
     );
@@ -39,7 +40,7 @@ export async function salvage(damaged: string, target: string): Promise<number> 
     }
     to.exec("COMMIT");
   }
-  using kv = await Deno.openKv(target);
+  using kv = await openDenoKv(target);
   return await fillLostPages(kv);
 }
 

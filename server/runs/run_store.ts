@@ -13,6 +13,7 @@ import { checkFile } from "../../nodes/storage/disk/kv_check.ts";
 import { lockFile, setAside } from "../../nodes/storage/disk/kv_file.ts";
 import { storageErrorOf } from "../../nodes/storage/deno_kv/kv_errors.ts";
 import { StorageError } from "../../nodes/storage/storage.ts";
+import { openDenoKv } from "../../nodes/storage/disk/database_path.ts";
 
 const DATABASE = "runs.sqlite3";
 const CHUNK_BYTES = 60_000;
@@ -60,7 +61,7 @@ export class RunStore<R extends Numbered> {
           report(`${path} was damaged (${event.reason}). It is now ${event.movedTo}`);
         });
       }
-      const store = new RunStore<R>(await Deno.openKv(path), directory, lock.release);
+      const store = new RunStore<R>(await openDenoKv(path), directory, lock.release);
       for await (const { key } of store.kv.list({ prefix: ["deleted"] })) {
         await store.remove(key[1] as number);
       }

@@ -1,3 +1,5 @@
+import { targetOf } from "./database_path.ts";
+
 /**
  * Detects that the files of an open database were deleted or replaced. Such a file keeps working
  * for the process that has it open, but all its data is lost when that process ends.
@@ -11,6 +13,7 @@ export class FileWatch {
 
   /**
    * The database must be open and must have been written to, so that its write-ahead log exists.
+   * SQLite keeps that log beside the target of a link.
    */
   constructor(path: string) {
     this.#identities = new Map(
@@ -36,14 +39,5 @@ function identityOf(path: string): string | undefined {
   } catch (error) {
     const { NotFound, NotADirectory } = Deno.errors;
     return error instanceof NotFound || error instanceof NotADirectory ? "missing" : undefined;
-  }
-}
-
-/** Resolves a symbolic link, because SQLite keeps its write-ahead log beside the link's target. */
-function targetOf(path: string): string {
-  try {
-    return Deno.lstatSync(path).isSymlink ? Deno.realPathSync(path) : path;
-  } catch {
-    return path;
   }
 }

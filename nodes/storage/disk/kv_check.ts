@@ -10,10 +10,11 @@
  * that finds damage there leaves a *note*, a `.suspect` file beside the database, and the next
  * start then runs the full check.
  */
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
 import { StorageError } from "../storage.ts";
 import { cannotOpen, exists, fileSize } from "./kv_file.ts";
 import { BYTES_ENCODING, hasKeyIndex } from "./kv_layout.ts";
+import { openSqlite } from "./database_path.ts";
 
 const DAMAGE = /malformed|not a database|disk image/i;
 /** The screening checks the rows after every this many pages, well within SQLite's cache of 500. */
@@ -52,7 +53,7 @@ interface FileCheck {
 export function checkFile(path: string): FileCheck {
   if (!exists(path) || fileSize(path) === 0) return { damage: null, isSuspect: false };
   try {
-    using database = new DatabaseSync(path);
+    using database = openSqlite(path);
     if (!exists(noteOf(path)) && passesScreening(database)) {
       return { damage: null, isSuspect: false };
     }

@@ -11,8 +11,9 @@
  * the default layout, or whose creation was interrupted, works too. It is only slower, and its rows
  * are not repaired.
  */
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
 import { createShrinkable } from "./kv_vacuum.ts";
+import { openDenoKv, openSqlite } from "./database_path.ts";
 
 const WITHOUT_ROWID = /\s+without rowid$/i;
 const EXPIRY_INDEX = /^create index \w+ on kv \(expiration_ms\)$/i;
@@ -22,8 +23,8 @@ export const BYTES_ENCODING = 3;
 /** Creates an empty database. The file must not exist. Throws the errors of SQLite and Deno KV. */
 export async function createDatabase(path: string): Promise<void> {
   createShrinkable(path).close();
-  (await Deno.openKv(path)).close();
-  using database = new DatabaseSync(path);
+  (await openDenoKv(path)).close();
+  using database = openSqlite(path);
   const [table = "", index = "", ...others] = database
     .prepare("SELECT sql FROM sqlite_master WHERE tbl_name = 'kv' ORDER BY rowid").all()
     .map((row) => String(row["sql"]));
@@ -53,7 +54,7 @@ export function hasKeyIndex(database: DatabaseSync): boolean {
  * layout may belong to another program, and is left alone. Throws the errors of SQLite.
  */
 export function repairEncodings(path: string): void {
-  using database = new DatabaseSync(path);
+  using database = openSqlite(path);
   if (!hasKeyIndex(database)) return;
   const damaged = `v_encoding IS NOT ${BYTES_ENCODING}`;
   // The disk may be full or read-only, so write only if there is a row to repair.

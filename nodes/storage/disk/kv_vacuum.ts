@@ -8,9 +8,10 @@
  * only to a process with all permissions.
  */
 import { dirname } from "node:path";
-import { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
 import { syncFile } from "./durable_file.ts";
 import { exists, fileSize } from "./kv_file.ts";
+import { openSqlite } from "./database_path.ts";
 
 const INCREMENTAL = 2;
 /**
@@ -31,7 +32,7 @@ interface FilePages {
 
 /** Creates an empty database that can shrink. It is not durable yet. */
 export function createShrinkable(path: string): DatabaseSync {
-  const database = new DatabaseSync(path);
+  const database = openSqlite(path);
   try {
     database.exec(
       `PRAGMA synchronous = OFF; PRAGMA journal_mode = MEMORY; PRAGMA auto_vacuum = ${INCREMENTAL}`,
@@ -104,7 +105,7 @@ export async function makeShrinkable(path: string): Promise<void> {
 }
 
 function copyDatabase(path: string, copyPath: string): void {
-  using source = new DatabaseSync(path);
+  using source = openSqlite(path);
   using copy = createShrinkable(copyPath);
   const schema = source
     .prepare("SELECT type, name, sql FROM sqlite_master WHERE sql NOT NULL ORDER BY rowid").all();
@@ -143,7 +144,7 @@ function tryIn<T>(path: string, work: (database: DatabaseSync) => T): T | null {
   // Do not open a missing file, because SQLite would create it.
   if (fileSize(path) === 0) return null;
   try {
-    using database = new DatabaseSync(path);
+    using database = openSqlite(path);
     database.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
     return work(database);
   } catch {

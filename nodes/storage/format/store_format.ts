@@ -3,11 +3,11 @@
  * an inline frame in the same row, so a store of a later release is recognised whatever else has
  * changed.
  */
-import { DatabaseSync } from "node:sqlite";
 import { exists, fileSize } from "../disk/kv_file.ts";
 import { metaAddress } from "./record_address.ts";
 import { decodeText, readFrame } from "./record_frame.ts";
 import { StorageError } from "../storage.ts";
+import { openSqlite } from "../disk/database_path.ts";
 
 /** The number of the disk format that this release reads and writes. */
 export const FORMAT = 5;
@@ -43,7 +43,7 @@ export function formatOfFile(path: string): unknown {
   try {
     // Leave the files as they are. A writable connection would move an existing WAL into the
     // database, and a read-only one would leave a new WAL behind.
-    using database = new DatabaseSync(path, { readOnly: exists(`${path}-wal`) });
+    using database = openSqlite(path, { readOnly: exists(`${path}-wal`) });
     const key = Uint8Array.of(...keyPrefixOf("m"), ...new TextEncoder().encode(IDENTITY), 0);
     const named = formatInIdentity(
       database.prepare("SELECT v FROM kv WHERE k = ?").get(key)?.["v"],

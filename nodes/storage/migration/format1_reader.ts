@@ -11,7 +11,7 @@
  *
  * Its frames are those of `record_frame.ts` without large values.
  */
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import type { StoredRecord } from "../../../lib/dynamo/types/records.ts";
 import {
@@ -23,6 +23,7 @@ import {
 } from "../format/record_address.ts";
 import { decodeText, joinChunks, readFrame, UnreadableFrame } from "../format/record_frame.ts";
 import { keyPrefixOf } from "../format/store_format.ts";
+import { openSqlite } from "../disk/database_path.ts";
 
 const PREFIX_BYTES = 4;
 const DELETED = 0xffff_ffff;
@@ -41,7 +42,7 @@ export class Format1Reader implements Disposable {
    * and the errors of SQLite.
    */
   constructor(path: string) {
-    this.#database = new DatabaseSync(path);
+    this.#database = openSqlite(path);
     try {
       this.#select = this.#database.prepare("SELECT v FROM kv WHERE k = ?");
       this.#readJournal();

@@ -1,4 +1,5 @@
 /** For tests: a disk that fails, stalls or disappears on demand. */
+import { openDenoKv } from "../disk/database_path.ts";
 
 /** A proxy between a store and Deno KV that can fail commits and delay reads. */
 export class FailingDisk {
@@ -9,7 +10,7 @@ export class FailingDisk {
   #kv: Deno.Kv | null = null;
 
   readonly openKv = async (path: string): Promise<Deno.Kv> => {
-    const kv = this.#kv = await Deno.openKv(path);
+    const kv = this.#kv = await openDenoKv(path);
     return new Proxy(kv, {
       get: (_, name) => {
         if (name === "atomic") return () => this.#intercepted(kv.atomic());

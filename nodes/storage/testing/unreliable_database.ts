@@ -1,6 +1,7 @@
 /** For tests: Deno KV with commits that fail in every way that a disk or a KV Connect service can. */
 import type { SeededRandom } from "../../../lib/random/seeded.ts";
 import { MARK_KEY } from "../log/commit_mark.ts";
+import { openDenoKv } from "../disk/database_path.ts";
 
 const FAULTS = [
   /** With "full" and "failed", the commit throws and writes nothing. */
@@ -34,7 +35,7 @@ export class UnreliableDatabase {
   }
 
   readonly openKv = async (path: string): Promise<Deno.Kv> => {
-    const kv = this.#kv = await Deno.openKv(path);
+    const kv = this.#kv = await openDenoKv(path);
     this.hasCrashed = this.#isMarkAway = false;
     this.#held = [];
     const get = async (key: Deno.KvKey) => {
