@@ -23,6 +23,7 @@ Deno.test("a node's work adds up over its processes, and stays while it is silen
   work.stop();
   while (statuses.length > 0) await work.read();
   assert.deepEqual(workBetween(work.readings, 0, Infinity), {
+    busyUs: [],
     messages: 10,
     bytes: 1_010,
     repairBytes: 10,

@@ -39,7 +39,13 @@ export async function answerOf(question: Question, seed: number): Promise<Questi
     firstSeed = context.seed;
     return prepared.run(index, context);
   };
-  const point = await runPoint({ ...prepared, run }, 0, `${seed}`, new AbortController().signal);
+  // Each drawn question has a name of its own, and so gets other seeds.
+  const point = await runPoint(
+    { ...prepared, run },
+    0,
+    `${question.name} ${seed}`,
+    new AbortController().signal,
+  );
   const seeds = Array.from({ length: Number(question.runs ?? 1) }, (_, i) => firstSeed + i);
   let replays: Replay[] | undefined;
   return {

@@ -55,7 +55,6 @@ export function drawQuestion(
   family: Family = FAMILY_CYCLE[seed % FAMILY_CYCLE.length] as Family,
 ): Question {
   const dice = new Dice(SeededRandom.from(seed).child("question"));
-  // The name is part of the runs' seeds, so each question gets different ones.
   return { name: `drawn-${seed}`, question: "Are the figures true?", ...FAMILIES[family](dice) };
 }
 
@@ -114,6 +113,7 @@ function any(dice: Dice): Question {
       durationMs: lastsMs * dice.oneOf(0.5, 2),
       endWhenIdle: dice.chance(0.5),
     },
+    ...dice.someOf(0.15, { randomPhases: [false] }),
     convergeWithinMs: dice.oneOf(500, 10_000, 20_000),
   };
   if (question.workload.kind === "script" && dice.chance(0.4)) {
@@ -124,7 +124,8 @@ function any(dice: Dice): Question {
     network: { ...question.network, ...dice.someOf(0.15, { bytesPerSecond: [30_000, 1_000_000] }) },
     ...dice.someOf(0.15, { capacity: [drawCapacity(dice)] }),
     faults: faults.map((fault) => prolonged(dice, fault, lastsMs))
-      .map((fault) => maybeCutOff(dice, fault, ids.length)),
+      .map((fault) => maybeCutOff(dice, fault, ids.length))
+      .map((fault) => maybeRetarget(dice, fault, hasZones)),
   };
 }
 
@@ -132,6 +133,15 @@ function maybeCutOff(dice: Dice, fault: Json, nodes: number): Json {
   if (fault.kind !== "partition" || nodes < 2 || dice.chance(0.7)) return fault;
   const { groups: _, ...rest } = fault;
   return { ...rest, cutOff: dice.integer(1, nodes - 1) };
+}
+
+/** Randomly lets a fault of a node hit a zone or a random node instead. */
+function maybeRetarget(dice: Dice, fault: Json, hasZones: boolean): Json {
+  const { node, ...rest } = fault;
+  if (node === undefined || fault.kind === "join" || fault.kind === "return") return fault;
+  const takesZone = hasZones && fault.kind !== "replace" && fault.kind !== "hold";
+  if (takesZone && dice.chance(0.6)) return { ...rest, zone: dice.oneOf(...ZONES) };
+  return dice.chance(0.2) ? { ...fault, node: "*" } : fault;
 }
 
 function drawCapacity(dice: Dice): Json {

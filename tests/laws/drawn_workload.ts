@@ -34,6 +34,7 @@ export function drawMix(dice: Dice, n: number): Load {
       readBack: [0.3, 1],
       options: [[drawOptions(dice, n), drawOptions(dice, n)]],
     }),
+    ...dice.someOf(0.1, { forMs: [Math.ceil(lastsMs / 2)] }),
     ...dice.someOf(0.5, { routing: ["any", "sticky", "primaries", "balancer"] }),
   };
   if (dice.chance(0.1)) {

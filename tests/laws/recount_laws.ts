@@ -44,11 +44,37 @@ export const staleRecount: Law = {
   name: "stale equals a recount from the order of events",
   domain: "every question with a get that succeeded",
   claims(answer) {
-    const gets = answer.replays().flatMap(judgeGets);
+    const gets = answer.replays().flatMap(
+      answer.scenario.config.mode === "lww" ? judgeByTime : judgeGets,
+    );
     const stale = 100 * gets.filter((isStale) => isStale).length / gets.length;
     return [near("get stale", figure(answer, "get", "stale"), stale)];
   },
 };
+
+/**
+ * Returns, for each measured get that succeeded, whether an acknowledged write came wholly between
+ * the returned write and the get. That is the rule of the mode `lww`.
+ */
+function judgeByTime({ operations, measured, precedes }: Replay): boolean[] {
+  const hasEndedBefore = (write: Operation, later: Operation): boolean =>
+    write.outcome === "ok"
+      ? precedes(write, later)
+      : operations.some((get) => get.returned.includes(write.id) && precedes(get, later));
+  function isStale({ first, last }: Request): boolean {
+    const writes = operations.filter(({ kind, key }) => kind !== "get" && key === last.key);
+    const sources = writes.filter((each) =>
+      last.returned.length > 0
+        ? last.returned.includes(each.id)
+        : each.kind === "delete" && each.outcome !== "failed" && !precedes(last, each)
+    );
+    return writes.some((write) =>
+      write.outcome === "ok" && precedes(write, first) &&
+      sources.every((source) => hasEndedBefore(source, write))
+    );
+  }
+  return measured.filter((each) => each.last.kind === "get" && isServed(each)).map(isStale);
+}
 
 /**
  * Returns, for each measured get that succeeded, whether it missed a write that was acknowledged

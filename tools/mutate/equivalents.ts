@@ -90,7 +90,7 @@ const TUNED: Readonly<Record<string, readonly string[]>> = {
   "replica.ts": ["OVERDUE_US = 50", "REST_MS = 1_000", "boot.idsFrom ?? 0"],
   "records/local_records.ts": ["this.owner.knobs.worksKept + 2 * this.worksBusy"],
   "repair/exchange.ts": ["private level = 0;", "private depth = 0;", "private leaves = 0;"],
-  "repair/exchange_turns.ts": ["private turn = 0;"],
+  "repair/exchange_turns.ts": ["turn = 0;"],
   "repair/leaf_check.ts": ["scan = 0;"],
   "repair/merkle.ts": [
     "CHANGES_PER_CHECK = 8",

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { ask } from "../../../tests/support/own_results.ts";
 import { adviceFor } from "../../choose/advice.ts";
 import { readQuestion } from "../../choose/question.ts";
 import { relativeError } from "../experiment.ts";
 import { preparePlan } from "../prepare.ts";
+import { customExperiment } from "../questions/custom_experiment.ts";
 import { readDefinition } from "../questions/definition.ts";
-import { runPoint } from "../runner.ts";
+import { contextFor, runPoint } from "../runner.ts";
 import { CHOOSE } from "./choose.ts";
 import { trialOf } from "./choose_trial.ts";
 
@@ -23,7 +23,9 @@ Deno.test("with the same seed, a stated question gives its experiment's figures"
   for (const [name, given, errorMax] of cases) {
     const { prepared, question } = stated(name, { ...given, operations: "400" });
     const [own] = (await runPoint(prepared, 0, "1", new AbortController().signal)).rows;
-    const [row] = (await ask({ ...question, name, runs: 1 })).rows;
+    const asked = customExperiment({ ...question, runs: 1, randomPhases: false });
+    const context = contextFor(prepared, 0, "1", new AbortController().signal, () => {});
+    const [row] = (await asked.prepare("simulated", {}).run(0, context)).rows;
     for (const figure of ["mean", "p99"]) {
       assert.ok(relativeError(row[figure], own[figure]) <= errorMax, `${name} ${figure}`);
     }
@@ -36,7 +38,7 @@ Deno.test("the question of choose is its trial, with a count, a rate and no defa
   const { scenario } = trialOf(advice, advice.best, "simulated", 1);
   const { question } = CHOOSE.asQuestion(advice.question, "1");
   const workload = { ...scenario.workload, think: "0", rate: 1_000 };
-  const expected = { ...scenario, name: "", durationMs: 3_600_000, workload };
+  const expected = { ...scenario, name: "", durationMs: 3_600_000, workload, randomPhases: true };
   assert.deepEqual(readDefinition(question).scenario({}, 1), expected);
   assert.deepEqual([question.nodes, question.config.n], [3, undefined]);
 });

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { sizeOf } from "../../faults/message_size.ts";
+import { runCheckers } from "../../simulation/checkers/mod.ts";
+import { causalityForLosses } from "../figures/last_writer.ts";
 import { noLostWrite } from "../../simulation/checkers/no_lost_write.ts";
 import { Run } from "../../simulation/run.ts";
 import { parseScenario } from "../../simulation/scenario/scenario.ts";
@@ -24,7 +26,9 @@ async function compared(scenario) {
   const kept = ofClients(lean.history)
     .map((each) => Object.fromEntries(Object.keys(expected[0]).map((name) => [name, each[name]])));
   assert.deepEqual(kept, expected);
-  assert.deepEqual(lossesIn(lean.checks), lossesIn(whole.result([noLostWrite]).checks));
+  const causality = causalityForLosses(scenario, whole.driver.history);
+  const checks = runCheckers(scenario, { ...whole.evidence(), causality }, [noLostWrite]);
+  assert.deepEqual(lossesIn(lean.checks), lossesIn(checks));
   return lean;
 }
 

@@ -49,7 +49,7 @@ Deno.test("an invalid scenario is refused with the field, the value and what is 
     [fault({ kind: "loss", forMs: 10 }), /^faults\[0\]\.probability must be .*missing$/],
     [
       fault({ kind: "crash", node: "n9", downMs: 1 }),
-      /^faults\[0\]\.node must be one of n1, n2, n3: current value is "n9"$/,
+      /^faults\[0\]\.node must be one of n1, n2, n3, \*: current value is "n9"$/,
     ],
     [
       fault({ kind: "crash", node: "n1", downMs: -1 }),
