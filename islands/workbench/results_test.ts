@@ -87,7 +87,7 @@ Deno.test("a throughput tells of failed requests, and a count of the runs that i
   const capacity = { stepsPerSecond: 50, queueMax: 2 };
   const plots = [{ y: "throughput" }, { y: "operations" }];
   const { bench, drawn } = await opened({ ...BASE, runs: 2, capacity, plots });
-  assert.match((await drawn()).hints[0].text, /^Requests failed, so only [\d.]+% of the gets/);
+  assert.match((await drawn()).hints[0].text, /^Some requests failed, and [\d.]+% of the gets/);
   assert.match(JSON.stringify(bench.checked.value.hints), /all 2 runs/);
 });
 

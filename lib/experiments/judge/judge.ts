@@ -66,6 +66,6 @@ function failureHints({ definition: { plots, varied } }: ParsedQuestion, { rows 
     return `${percent(worst)} of the ${kind}s${place}`;
   });
   if (shares.length === 0) return [];
-  const howMany = varied.length === 0 ? "only" : "as few as";
-  return [{ text: `Requests failed, so ${howMany} ${listed(shares)} were served.` }];
+  const howMany = varied.length === 0 ? "" : "as few as ";
+  return [{ text: `Some requests failed, and ${howMany}${listed(shares)} were served.` }];
 }

@@ -21,7 +21,7 @@ Deno.test("judge: failed puts are said beside a figure of gets, and the setting 
     vary: { quorums: ["3/2/2", "3/1/3"] },
   };
   const { said, answer } = await judged("stale", file);
-  match(said, /^Requests failed, so as few as .* of the puts \(3\/1\/3\) were served\.$/);
+  match(said, /^Some requests failed, and as few as .* of the puts \(3\/1\/3\) were served\.$/);
   doesNotMatch(answer, /moves no/);
   equal((await judged("served", file)).said, "");
 });

@@ -4,7 +4,7 @@ import { formatCount } from "../../text/format.ts";
 import { rounded, type Row } from "../experiment.ts";
 import type { Limit } from "../figures/limit.ts";
 import { placeOf } from "../questions/varied.ts";
-import { capacityHint, type Hint, type ParsedQuestion, type Remedy } from "./hints.ts";
+import type { Hint, ParsedQuestion, Remedy } from "./hints.ts";
 
 const WORDS: Readonly<Record<Limit, string>> = {
   "rate": "the offered rate, not by the nodes",
@@ -44,12 +44,12 @@ export function limitNotes(parsed: ParsedQuestion, limits: readonly Row[] = []):
 
 /**
  * Returns a load that keeps the nodes busy at all these points. By Little's law, that takes the
- * requests in progress divided by the share of the time in which the busiest node works.
+ * requests in progress divided by the share of the time in which the busiest node works. There is
+ * no such load for nodes without a capacity.
  */
 function remedyFor(parsed: ParsedQuestion, limits: readonly Row[]): Remedy | undefined {
   const { workload, capacity } = parsed.first;
-  if (capacity === undefined) return capacityHint(parsed)?.remedy;
-  if (workload.kind !== "mix" || workload.trace || workload.curve) return undefined;
+  if (!capacity || workload.kind !== "mix" || workload.trace || workload.curve) return undefined;
   const needed = limits.map(({ inProgress, busy }) => 100 * Number(inProgress) / Number(busy));
   const clients = Math.ceil(rounded(CLIENTS_MARGIN * Math.max(...needed), 2));
   if (!(clients <= CLIENTS_MAX)) return undefined;
