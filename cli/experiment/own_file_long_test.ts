@@ -17,10 +17,16 @@ async function example(name, point, operation = "all") {
     "1",
     new AbortController().signal,
   );
-  // The example `repair` gets a warning, as its repair waits up to a second for the next round of
-  // anti-entropy.
-  const expected = name === "repair" ? ["convergeMs depends on when the load ends"] : [];
-  assert.deepEqual(warnings.map((text) => text.split(",")[0]), expected, name);
+  const { engine, experiment } = prepared;
+  const judged = experiment.judge({
+    engine,
+    rows,
+    series,
+    allWarnings: warnings.map((text) => `At 1 point, ${text}`),
+  });
+  // The last point of `saturation` is an overload on purpose.
+  const expected = name === "saturation" ? ["Some requests failed"] : [];
+  assert.deepEqual(judged.warnings.map((text) => text.split(",")[0]), expected, name);
   return [...rows, ...series.all].find((row) => row.operation === operation);
 }
 

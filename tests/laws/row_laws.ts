@@ -58,12 +58,9 @@ export const emptyHasReason: Law = {
   name: "a figure is empty only if nothing of its kind happened, or if its row says why",
   domain: "every question",
   claims(answer) {
-    if (answer.rows.length === 0) {
-      return [
-        holds("a warning that nothing was measured", warnsOf(answer, "nothing was measured")),
-      ];
-    }
-    return kindsOf(answer).flatMap((kind) =>
+    const isIdle = !(figure(answer, "all", "operations") > 0);
+    const warns = warnsOf(answer, "nothing was measured");
+    const reasons = kindsOf(answer).flatMap((kind) =>
       FIGURE_NAMES.filter((name) => Number.isNaN(figure(answer, kind, name))).map((name) =>
         holds(
           `a reason for the empty ${kind} ${name}`,
@@ -71,6 +68,7 @@ export const emptyHasReason: Law = {
         )
       )
     );
+    return [...isIdle ? [holds("a warning that nothing was measured", warns)] : [], ...reasons];
   },
 };
 

@@ -151,6 +151,7 @@ export function figuresOf(sample: Sample, rare: readonly Figure[] = []): Row {
     }
   };
   if (sample.counts.seconds === 0) explain("throughput", "because the load took no time");
+  if (sample.tally.attempted === 0) explain("availability", "because no request was measured");
   if (sample.tally.ok === 0) {
     whyEmpty.push("the latencies are empty because no operation succeeded");
   }

@@ -107,7 +107,7 @@ export function answerSentence({ plots, varied, runs }: Definition, measured: Me
     };
     if (varied.length === 0) return valueOf(low);
     if (rows.length === 1) return placed(low);
-    if (low[figure] === high[figure]) return `${valueOf(low)} at ${rows.length} points`;
+    if (valueOf(low) === valueOf(high)) return `${valueOf(low)} at ${rows.length} points`;
     const chance = chanceOf(figure, low, high, rows.length * (rows.length - 1) / 2);
     const verdict = chance < CHANCE_MIN ? "holds run by run" : "may be chance";
     const caveat = runs > 1 && !areApart(figure, low, high) ? `, a difference that ${verdict}` : "";
