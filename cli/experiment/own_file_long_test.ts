@@ -27,7 +27,7 @@ async function example(name, point, operation = "all") {
   // The last point of `saturation` is an overload on purpose.
   const expected = name === "saturation" ? ["Some requests failed"] : [];
   assert.deepEqual(judged.warnings.map((text) => text.split(",")[0]), expected, name);
-  return { ...[...rows, ...series.all].find((row) => row.operation === operation), series };
+  return { ...[...rows, ...series.all].find((row) => row.operation === operation), rows, series };
 }
 
 Deno.test("the examples agree with the models of docs/questions.md", async () => {
@@ -42,7 +42,11 @@ Deno.test("the examples agree with the models of docs/questions.md", async () =>
   near((await example("crashes", 2)).served, 67.6, 0.05);
   near((await example("saturation", 5)).throughput, 750, 0.02);
   near((await example("regions", 3)).p50, 150, 0.002);
-  near((await example("ycsb", 1)).throughput, 16_000 / (0.95 * 2.05 + 0.05 * 16.05), 0.02);
+  // Chance moves the share of puts, and with it the throughput by about 2%.
+  const { throughput, operations, rows: [, puts] } = await example("ycsb", 1);
+  const putShare = puts.operations / operations;
+  near(putShare, 0.05, 0.15);
+  near(throughput, 16_000 / ((1 - putShare) * 2.05 + putShare * 16.05), 0.02);
   near((await example("replace", 1)).recoverMs, 1_000 * 250 * 4_300 / 50_000, 0.1);
   near((await example("slow-node", 3)).p99, 7.96, 0.04);
   near(100 - (await example("paper-scale", 0, "put")).served, 8.6, 0.35);

@@ -35,7 +35,9 @@ export const microsecond: Law = {
     // The law does not apply after this warning: refusals that take no time can use up a whole load
     // within one microsecond.
     if ([answer, later].some((each) => warnsOf(each, "failures count too often"))) return [];
-    return FIGURE_NAMES.map((name) => {
+    // Constant delays make ties, which a microsecond breaks. A run says if that moves its traffic.
+    const hasTies = [answer, later].some((each) => warnsOf(each, "ties decide races"));
+    return FIGURE_NAMES.filter((name) => !hasTies || FIGURES[name].kind !== "work").map((name) => {
       // The added microsecond itself lowers a high throughput, so the time per operation is
       // compared instead.
       const of = (each: QuestionAnswer): number =>

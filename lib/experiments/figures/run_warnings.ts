@@ -3,6 +3,7 @@
  * show only in the run's outcome, so checking the scenario beforehand cannot find them.
  */
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
+import { parseLegs } from "../../random/latency.ts";
 import { usualDurationMs } from "../../simulation/scenario/scenario.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { type History, type Operation, precedes } from "../../simulation/workload/history.ts";
@@ -16,6 +17,7 @@ import { NOT_TIMED, whyEmpty } from "./timing.ts";
 /** Parts of the texts of warnings, by which the judge recognises them. */
 export const TRAFFIC_INCOMPLETE = "the traffic is incomplete";
 export const ENDLESS_REPAIR = "a repair may never end";
+export const TIES = "ties decide races";
 export const NO_PUT = "no put was measured";
 
 /** A distortion of a figure is worth a warning only above this share. */
@@ -43,6 +45,7 @@ export function runWarnings(run: MeasuredRun, runs: number): string[] {
     ...repairWarnings(run.outcome),
     ...timeoutWarnings(run.outcome),
     ...lostWarnings(run),
+    ...tieWarnings(run),
   ];
 }
 
@@ -171,6 +174,24 @@ function servedWarnings({ operations, outcome }: MeasuredRun): string[] {
   if (!isExcessive && !hasBurstOfFailures(operations)) return [];
   return [
     `failures count too often, as clients asked again at once after an error: ${GIVE_A_RATE}`,
+  ];
+}
+
+/**
+ * Warns that the traffic depends on the order of simultaneous events. With constant delays, the
+ * clients of a closed loop stay in step, so a get may reach a replica in the very microsecond in
+ * which a put does. That matters only if such races have caused repairs or refusals.
+ */
+function tieWarnings({ operations, outcome: { scenario, work } }: MeasuredRun): string[] {
+  const { workload, network, faults } = scenario;
+  const { W, A, R, S } = parseLegs(network.latency);
+  const isInStep = workload.kind === "mix" && !workload.openLoop &&
+    [W, A, R, S].every(({ shape }) => shape.kind === "constant");
+  const hasRaces = operations.some(({ reason }) => reason === "overloaded") ||
+    faults.length === 0 && Number(work.at(-1)?.repairBytes) > 0;
+  if (!isInStep || !hasRaces) return [];
+  return [
+    `${TIES} between requests, and with them the traffic, as all delays are constant: give network.latency a spread, as in "all=exp(1)"`,
   ];
 }
 

@@ -97,3 +97,11 @@ Deno.test("loss: runs that saw none allow for the runs that were not seen", asyn
   ok(three.lostHigh > 25 && two.lostHigh < 5, `${three.lostHigh}, ${two.lostHigh}`);
   match((await rowWith([wipe, wipe, wipe], 1)).tooFew, /lost.*runsWithLoss/);
 });
+
+Deno.test("judge: traffic that depends on ties says so, until the delays have a spread", async () => {
+  const workload = { operations: 200, clients: 1, keys: 1, acts: { get: 2, update: 1 } };
+  const file = { nodes: 3, config: { r: 1, w: 1 }, network: { latency: "all=0.5" }, workload };
+  match((await judged("repairBytes", file)).said, /ties decide races/);
+  equal((await judged("p50", file)).said, "");
+  equal((await judged("repairBytes", { ...file, network: BASE.network })).said, "");
+});

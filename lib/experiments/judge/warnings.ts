@@ -13,7 +13,7 @@ import {
   OVER_TOO_SOON,
 } from "../figures/fault_warnings.ts";
 import { type Figure, FIGURES, isOfRequests, subjectOf } from "../figures/figures.ts";
-import { ENDLESS_REPAIR, NO_PUT, TRAFFIC_INCOMPLETE } from "../figures/run_warnings.ts";
+import { ENDLESS_REPAIR, NO_PUT, TIES, TRAFFIC_INCOMPLETE } from "../figures/run_warnings.ts";
 import { NOT_TIMED } from "../figures/timing.ts";
 import { type Value, valueAt } from "../questions/varied.ts";
 import { forAllMessages, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
@@ -37,6 +37,7 @@ const BEARINGS: readonly [words: string, test: (figure: Figure) => boolean][] = 
   [ENDLESS_REPAIR, isAfterRequests],
   [AFTER_LOAD, (figure) => isWork(figure) || figure === "convergeMs"],
   [TRAFFIC_INCOMPLETE, isWork],
+  [TIES, isWork],
 ];
 
 /**
