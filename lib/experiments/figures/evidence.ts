@@ -9,7 +9,7 @@
  * period counts as one observation.
  */
 import { FAULTS } from "../../faults/fault_table.ts";
-import { isInGroup, isSilent, mayDestroy } from "../../faults/fault_traits.ts";
+import { isInGroup, isLinkFault, isSilent, mayDestroy } from "../../faults/fault_traits.ts";
 import { endOf, type Fault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs, singleFaults } from "../../faults/recurrence.ts";
@@ -119,7 +119,7 @@ function roundMsOf({ config, faults }: Scenario): number {
   const handoffMs = config.hintedHandoff ? config.handoffIntervalMs : 0;
   // A call that a faulty link has lost is repeated only after its timeout, so a repair may wait
   // that long too.
-  const retryMs = faults.some((fault) => !("node" in fault)) ? config.timeoutMs : 0;
+  const retryMs = faults.some(isLinkFault) ? config.timeoutMs : 0;
   return Math.max(retryMs, handoffMs, config.antiEntropyIntervalMs, config.gossipIntervalMs);
 }
 

@@ -3,7 +3,7 @@
  * figures cover the whole load, and can hide a short fault. For example, an outage that fails every
  * request still leaves 90% served if only a tenth of the requests fall into it.
  */
-import { isMembershipFault } from "../../faults/fault_traits.ts";
+import { isLinkFault, isMembershipFault } from "../../faults/fault_traits.ts";
 import type { Fault } from "../../faults/faults.ts";
 import { US_PER_MS, usOf } from "../../faults/link_rules.ts";
 import { recurs, withOccurrences } from "../../faults/recurrence.ts";
@@ -55,7 +55,7 @@ export function exposureOf(run: MeasuredRun, engine: Engine): Exposure {
   const { faults } = run.outcome.scenario;
   const exposure = exposureTo(faults, run);
   const restarts = engine === "live" &&
-    faults.some((fault) => "node" in fault && "downMs" in fault);
+    faults.some((fault) => !isLinkFault(fault) && "downMs" in fault);
   if (!restarts) return exposure;
   return {
     ...exposure,

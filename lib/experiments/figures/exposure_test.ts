@@ -82,6 +82,8 @@ Deno.test("exposure: a real process is down for longer than its fault", () => {
   const run = { outcome, operations: [], idleFromUs: 9_000 };
   assert.deepEqual(exposureOf(run, "simulated").leftOut, []);
   assert.match(`${exposureOf(run, "live").leftOut}`, /needs to start/);
+  faults[0] = { kind: "crash", zone: "a", atMs: 1, downMs: 1 };
+  assert.match(`${exposureOf(run, "live").leftOut}`, /needs to start/);
 });
 
 Deno.test("exposure: a hold has no share of the load, and one that meets nothing is named", async () => {
