@@ -34,6 +34,9 @@ interface DocumentHead {
 }
 
 export class RunStore<R extends Numbered> {
+  /** Settles when all saves and removals so far have ended. */
+  private changes: Promise<unknown> = Promise.resolve();
+
   private constructor(
     private readonly kv: Deno.Kv,
     /** The directory of the database; null if the runs are kept in memory only. */
@@ -88,14 +91,14 @@ export class RunStore<R extends Numbered> {
   }
 
   save(run: R): Promise<void> {
-    return guarded(async () => {
+    return this.inOrder(async () => {
       const last = Math.max(run.id, await this.lastId());
       await this.kv.atomic().set(["run", run.id], run).set(["last"], last).commit();
     });
   }
 
   remove(id: number): Promise<void> {
-    return guarded(async () => {
+    return this.inOrder(async () => {
       // The "deleted" entry stays until everything is gone, so the next opening finishes an
       // interrupted removal.
       await this.kv.atomic().delete(["run", id]).set(["deleted", id], true).commit();
@@ -103,6 +106,16 @@ export class RunStore<R extends Numbered> {
       await this.deleteAll(["chunk", id]);
       await this.kv.delete(["deleted", id]);
     });
+  }
+
+  /**
+   * Makes a change after all earlier ones. A client hears that a run has failed while that state is
+   * being saved, and may resume or remove the run at once. The save must not undo that.
+   */
+  private inOrder(change: () => Promise<void>): Promise<void> {
+    const made = this.changes.then(() => guarded(change));
+    this.changes = made.catch(() => {});
+    return made;
   }
 
   /** Stores a document of the run, or replaces it. Returns its size in the database. */

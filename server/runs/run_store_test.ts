@@ -67,3 +67,13 @@ Deno.test("a damaged file is set aside and reported, and a directory has one own
     store.close();
   });
 });
+
+Deno.test("a save that is under way does not undo a later change of its run", async () => {
+  const store = await RunStore.open<Note>(null);
+  for (let id = 1; id <= 20; id++) {
+    await Promise.all([store.save({ id, text: "failed" }), store.remove(id)]);
+  }
+  await Promise.all(["failed", "queued"].map((text) => store.save({ id: 21, text })));
+  assert.deepEqual(await store.list(), [{ id: 21, text: "queued" }]);
+  store.close();
+});
