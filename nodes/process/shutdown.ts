@@ -9,7 +9,9 @@
  *    here on, each answer asks its client to close the connection, and to use other nodes.
  * 2. *Send away.* The listener closes, and a refused connection is definite. Then clients of
  *    HTTP/2 get GOAWAY (`http/go_away.ts`), and the requests that were on their way are still
- *    served. An earlier GOAWAY would make a client connect again, perhaps as the listener closes.
+ *    served. An earlier GOAWAY would make a client connect again, perhaps as the listener closes,
+ *    which resets the new connection. For the same reason, a stop without a drain time asks clients
+ *    of HTTP/1.1 to close their connections only after the listener has closed.
  * 3. *Refuse.* New requests get a definite 503, and peers are asked to end their streams.
  * 4. *Finish.* Running requests get their answers, and an upload that takes too long is refused.
  *    Then the replica stops, and the store is closed.
@@ -48,6 +50,11 @@ const IDLE_EXPIRED_MS = CLIENT_IDLE_MS + 500;
  * stays away.
  */
 const QUIET_MS: Readonly<Record<StopPace, number>> = { planned: IDLE_EXPIRED_MS, prompt: 500 };
+/**
+ * The time that a busy client gets to hear of the stop. Until it has, it may open new connections.
+ * A quiet listener does not show that it has heard, because the client may be waiting for the CPU.
+ */
+const ANNOUNCE_MS = 100;
 /** The longest time for which the node serves on in step 2. A client needs one round trip. */
 const SEND_AWAY_MS = 500;
 /**
@@ -96,9 +103,9 @@ export class Shutdown {
   private async keepServing(ms: number | undefined): Promise<void> {
     const { service, requests, log } = this.node;
     service.drain();
-    requests.endKeepAlive();
     ms ??= performance.now() - service.polledAtMs < READY_POLL_MS_MAX ? DRAIN_MS : 0;
     if (ms === 0) return;
+    requests.endKeepAlive();
     log.info(`/ready is off, and the node stops in ${ms} ms`);
     await pause(ms);
   }
@@ -115,21 +122,19 @@ export class Shutdown {
   private async run(pace: StopPace): Promise<void> {
     const { service, rest, requests, listening, changes, log } = this.node;
     const { port } = listening;
-    const idleExpiredAtMs = requests.endKeepAlive() + IDLE_EXPIRED_MS;
-    const notListening = port.stopListening();
+    const notListening = this.closeListener();
     const sentAway = notListening.then(() => port.sendAway());
     // A prompt stop refuses at once, because the node may have found that it must not serve. So
     // does a stop without clients of HTTP/2: a quick refusal keeps others from connecting.
     if (pace === "planned" && port.hasHttp2Clients) await waitAtMost(SEND_AWAY_MS, sentAway);
 
     const finishedAtMs = performance.now() + FINISH_MS;
+    service.stopAccepting();
+    const idleExpiredAtMs = await notListening + IDLE_EXPIRED_MS;
     const endMs = pace === "planned" ? Math.max(finishedAtMs, idleExpiredAtMs) : finishedAtMs;
     const waitWhile = async (holds: () => boolean): Promise<void> => {
       while (holds() && performance.now() < endMs) await pause(POLL_MS);
     };
-
-    service.stopAccepting();
-    await notListening;
 
     await waitWhile(() => requests.size + rest.batches.open + service.host.requestsWaiting > 0);
     refuseUploads("the node is stopping");
@@ -147,6 +152,16 @@ export class Shutdown {
     );
     await listening.close();
   }
+
+  /** Closes the listener once busy clients know of the stop. Returns the end of keep-alive. */
+  private async closeListener(): Promise<number> {
+    const { rest, requests, listening } = this.node;
+    const leftMs = requests.announceStop() + ANNOUNCE_MS - performance.now();
+    const hasBusyClients = performance.now() < rest.lastClientMs() + QUIET_MS.prompt;
+    if (hasBusyClients && leftMs > 0) await pause(leftMs);
+    await listening.port.stopListening();
+    return requests.endKeepAlive();
+  }
 }
 
 /**
@@ -155,6 +170,7 @@ export class Shutdown {
  */
 export class RunningRequests {
   size = 0;
+  private announcedAtMs: number | null = null;
   private keepAliveEndedAtMs: number | null = null;
 
   /** Counts a request until its `answer` resolves. `answer` must never reject. */
@@ -163,19 +179,24 @@ export class RunningRequests {
     return answer.then(this.onAnswer);
   }
 
+  /** Makes every later answer ask its client to use other nodes. Returns the first call's time. */
+  announceStop(): number {
+    return this.announcedAtMs ??= performance.now();
+  }
+
   /**
-   * Makes every later answer ask its client to close the connection. Returns the time of the first
-   * call.
+   * Announces the stop, and makes every later answer ask its client to close the connection too.
+   * Returns the time of the first call.
    */
   endKeepAlive(): number {
+    this.announceStop();
     return this.keepAliveEndedAtMs ??= performance.now();
   }
 
   private readonly onAnswer = (response: Response): Response => {
     this.size--;
-    if (this.keepAliveEndedAtMs === null) return response;
-    response.headers.set("connection", "close");
-    response.headers.set(STOPPING_HEADER, "true");
+    if (this.announcedAtMs !== null) response.headers.set(STOPPING_HEADER, "true");
+    if (this.keepAliveEndedAtMs !== null) response.headers.set("connection", "close");
     return response;
   };
 }
