@@ -47,9 +47,14 @@ function readTarget(
 ): { readonly node: string } {
   // A node that joins or returns is not among the members from which a target is chosen.
   if (kind === "join" || kind === "return") return { node: fields.oneOf("node", nodes) };
-  if (kind === "replace" || kind === "hold" || !fields.has("zone")) {
+  const takesZone = kind !== "replace" && kind !== "hold";
+  if (!takesZone || !fields.has("zone")) {
+    const allowed = [...nodes, ANY_NODE];
     const usual = fields.has("everyMs") ? ANY_NODE : undefined;
-    return { node: fields.oneOf("node", [...nodes, ANY_NODE], usual) };
+    if (takesZone && zones.length > 0 && !allowed.includes(`${fields.raw("node") ?? usual}`)) {
+      fields.fail("node", `one of ${allowed.join(", ")}, or a zone must be given in its place`);
+    }
+    return { node: fields.oneOf("node", allowed, usual) };
   }
   if (fields.has("node")) fields.fail("zone", "left out, as node is given too");
   if (zones.length === 0) fields.fail("zone", "left out, as no node has a zone");

@@ -5,7 +5,7 @@
 import type { RingMember } from "../dynamo/ring/ring_state.ts";
 import { pick } from "../dynamo/types/random.ts";
 import { SeededRandom } from "../random/seeded.ts";
-import { memberChangeOf } from "./fault_traits.ts";
+import { isInGroup, memberChangeOf } from "./fault_traits.ts";
 import { ANY_NODE, endOf, type Fault } from "./faults.ts";
 
 type Member = Pick<RingMember, "id" | "zone">;
@@ -41,13 +41,27 @@ export function withTargets<S extends FaultSource>(scenario: S): S {
   );
   const random = SeededRandom.from(scenario.seed).child("targets");
   const ids = scenario.nodes.map(({ id }) => id);
+  const drawn: Fault[] = [];
   for (const [i, fault] of faults.entries()) {
     if (!isOpen(fault)) continue;
-    const busy = faults.filter((other) => isSingle(other) && overlap(fault, other));
-    const free = ids.filter((id) => !busy.some((other) => "node" in other && other.node === id));
-    faults[i] = { ...fault, node: pick(random, free.length > 0 ? free : ids) } as Fault;
+    const isActive = (other: Fault): boolean => isSingle(other) && overlap(fault, other);
+    // A node that is away, or has such a fault already, would hardly feel this one.
+    const masking = faults.filter((other) => other.kind === fault.kind || takesNodeAway(other));
+    const feeling = sparedBy(masking.filter(isActive), ids);
+    const node = pick(random, sparedBy(drawn.filter(isActive), feeling));
+    drawn.push(faults[i] = { ...fault, node } as Fault);
   }
   return { ...scenario, faults };
+}
+
+function takesNodeAway(fault: Fault): boolean {
+  return isInGroup(fault, "outage") || fault.kind === "pause" || "goes" in memberChangeOf(fault);
+}
+
+/** Returns the nodes that none of the faults hits, or all of them if the faults spare none. */
+function sparedBy(faults: readonly Fault[], ids: readonly string[]): readonly string[] {
+  const spared = ids.filter((id) => !faults.some((fault) => "node" in fault && fault.node === id));
+  return spared.length > 0 ? spared : ids;
 }
 
 /**

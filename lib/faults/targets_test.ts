@@ -22,6 +22,16 @@ Deno.test("faults of a random node hit different nodes at once, and any node in 
   deepEqual([...new Set(hit.map(([first]) => first))].sort(), ["n1", "n3", "n4"]);
 });
 
+Deno.test("random crashes hit different nodes although other faults affect every node", () => {
+  const skew = (node) => ({ kind: "clock-skew", node, atMs: 0, forMs: 900, byMs: 5 });
+  for (const skewed of [["n1"], ["n1", "n2", "n3"], ["*", "*"]]) {
+    const faults = [...skewed.map(skew), CRASH, { ...CRASH, kind: "wipe" }, CRASH];
+    const hit = SEEDS.map((seed) => nodesHit({ seed, nodes: 3, faults }).slice(skewed.length));
+    ok(hit.every((nodes) => new Set(nodes).size === 3), `${skewed}`);
+    equal(new Set(hit.map(([first]) => first)).size, 3);
+  }
+});
+
 Deno.test("a random node may be hit again later, unless it has been removed", () => {
   const repeats = (first) =>
     SEEDS.map((seed) => nodesHit({ seed, faults: [first, { ...CRASH, atMs: 900 }] }))
@@ -55,6 +65,7 @@ Deno.test("a target that cannot be hit is refused, with the cause", () => {
   refused({ ...ZONE_CRASH, zone: "d" }, /zone must be one of .*a.*b.*c/);
   refused({ ...ZONE_CRASH, node: "n1" }, /zone must be left out, as node is given/);
   refused(ZONE_CRASH, /no node has a zone/, 3);
+  refused({ ...ZONE_CRASH, zone: undefined }, /node must be one of .*, or a zone/);
   refused({ kind: "join", node: "*", atMs: 1 }, /node must be/);
   const jump = { kind: "clock-jump", node: "*", atMs: 1, byMs: 600_000 };
   throws(() => parseScenario({ faults: [jump, { ...jump, atMs: 2 }] }), /shift the clock/);
