@@ -22,6 +22,10 @@ const CASES = [
     ...load({ keys: 1, rate: 1_000 }),
     vary: { "config.sloppy": [false, true] },
   }],
+  ["Read each put back", "stale", appears, {
+    ...load({ keys: 5_000 }),
+    vary: { quorums: ["3/1/1", "3/2/2"] },
+  }],
   ["Let them ask the nearest", "mean", falls, {
     nodes: 3,
     network: REGIONS,

@@ -7,8 +7,10 @@ export type Limit =
   | "rate"
   | "clients"
   | "nodes"
+  | "busiest node"
   | "links"
   | "failures"
+  | "late answers"
   | "clients or links"
   | "clients or machine";
 
@@ -17,6 +19,8 @@ export interface Strain {
   readonly isOpenLoop: boolean;
   /** The share of the time in which the busiest node worked; NaN on real processes. */
   readonly busy: number;
+  /** The mean work of the nodes, as a share of that of the busiest; NaN on real processes. */
+  readonly evenness: number;
   /**
    * The traffic of all links over the bandwidth of one, so no link can be full below 1. It is 0
    * without a limit of bandwidth.
@@ -33,6 +37,10 @@ export interface Strain {
 
 /** From this share on, a node or a link counts as full, and a cluster as keeping up. */
 const NEARLY_ALL = 0.9;
+/** From this share on, a node is overloaded, even if the cluster seems to keep up. */
+const OVERLOADED = 0.98;
+/** Below this evenness, the other nodes have time to spare, so more of them would not help. */
+const EVENNESS_MIN = 0.5;
 
 export function strainOf(run: MeasuredRun): Strain {
   const { operations, outcome: { scenario: { workload, network, faults }, history, work } } = run;
@@ -44,10 +52,12 @@ export function strainOf(run: MeasuredRun): Strain {
     network.bytesPerSecond ?? Infinity,
     ...faults.flatMap((fault) => fault.kind === "bandwidth" ? fault.bytesPerSecond : []),
   );
+  const working = busyUs.filter((us) => us > 0);
   const throughput = counts.completed / counts.seconds;
   return {
     isOpenLoop: workload.kind !== "mix" || workload.openLoop === true,
     busy: busyUs.length === 0 ? NaN : Math.min(1, Math.max(...busyUs) / sendingUs || 0),
+    evenness: working.reduce((sum, us) => sum + us, 0) / working.length / Math.max(...working),
     traffic: 1e6 * bytes / sendingUs / bytesPerSecond,
     keptUp: throughput * sendingUs / 1e6 / tally.attempted,
     served: tally.ok / tally.attempted,
@@ -61,14 +71,17 @@ export function limitRow(runs: readonly Strain[]): Row {
   const mean = (name: Exclude<keyof Strain, "isOpenLoop">): number =>
     runs.reduce((sum, run) => sum + run[name], 0) / runs.length;
   const limitOf = (): Limit => {
-    const mayFillLink = mean("traffic") >= NEARLY_ALL;
     const isOpenLoop = runs[0]?.isOpenLoop;
-    if (isOpenLoop && mean("keptUp") >= NEARLY_ALL && mean("busy") !== 1) return "rate";
-    if (mean("busy") >= NEARLY_ALL || mean("refused") > 1 - NEARLY_ALL) return "nodes";
-    if (!isOpenLoop && Number.isNaN(mean("busy"))) return "clients or machine";
-    if (!isOpenLoop) return mayFillLink ? "clients or links" : "clients";
-    if (mayFillLink) return "links";
-    return mean("served") < NEARLY_ALL ? "failures" : "nodes";
+    const keepsUp = isOpenLoop && mean("keptUp") >= NEARLY_ALL;
+    const isFull = mean("busy") >= (keepsUp ? OVERLOADED : NEARLY_ALL);
+    if (isFull || mean("refused") > 1 - OVERLOADED) {
+      return mean("evenness") < EVENNESS_MIN ? "busiest node" : "nodes";
+    }
+    if (keepsUp) return "rate";
+    if (mean("traffic") >= NEARLY_ALL) return isOpenLoop ? "links" : "clients or links";
+    if (mean("served") < NEARLY_ALL) return "failures";
+    if (Number.isNaN(mean("busy"))) return isOpenLoop ? "nodes" : "clients or machine";
+    return isOpenLoop ? "late answers" : "clients";
   };
   return {
     limitedBy: limitOf(),

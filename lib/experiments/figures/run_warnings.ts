@@ -126,14 +126,15 @@ function modeWarnings({ outcome, stale }: MeasuredRun): string[] {
 
 function lostWarnings({ operations, outcome }: MeasuredRun): string[] {
   const hasHealed = !hasFound(outcome, "no-lost-write") || !hasFound(outcome, "convergence");
-  const hasPuts = operations.some(({ kind }) => kind === "put");
+  const isPut = ({ kind }: Operation): boolean => kind === "put";
+  const whyNone = outcome.history.operations.some(isPut)
+    ? `is only in the row of all operations, as ${NO_PUT}: ask for the operation "all"`
+    : "is empty, as nothing was put";
   return LOSSES.flatMap((figure) => [
     ...hasHealed
       ? []
       : [`${figure} may count copies that another owner has, as the cluster never healed`],
-    ...hasPuts ? [] : [
-      `${figure} is only in the row of all operations, as ${NO_PUT}: ask for the operation "all"`,
-    ],
+    ...operations.some(isPut) ? [] : [`${figure} ${whyNone}`],
   ]);
 }
 

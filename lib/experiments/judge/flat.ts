@@ -5,7 +5,7 @@
 import type { Judged, Row } from "../experiment.ts";
 import { type Figure, FIGURES } from "../figures/figures.ts";
 import { RUNS_MAX } from "../questions/definition.ts";
-import { CHANCE_MIN, comparerOf } from "../questions/paired.ts";
+import { comparerOf } from "../questions/paired.ts";
 import { tabledFigures, tabledRows } from "../questions/summary.ts";
 import { plainPath, type Varied } from "../questions/varied.ts";
 import { formatCount } from "../../text/format.ts";
@@ -18,11 +18,6 @@ import {
   VALUES_PER_SECOND,
 } from "./hints.ts";
 
-/**
- * Below this p-value, an effect counts as real. From there up to `CHANCE_MIN`, the hint says that
- * it may be chance.
- */
-const CHANCE_SURE = 0.005;
 /** A difference below this percentage counts as flat, however sure it is. */
 const EFFECT_MIN = 2;
 /** A confidence interval wider than this share of its value could hide a large effect. */
@@ -45,23 +40,17 @@ export function flatHints(parsed: ParsedQuestion, result: Judged): Hint[] {
   const figures = tabledFigures(plots, rows);
   const names = figures.map((name) => FIGURES[name].title.toLowerCase()).join(" or ");
   const when = plots.some(({ table }) => table === "time") ? " over the whole run" : "";
-  const chanceOf = comparerOf(varied, result.series);
+  const differ = comparerOf(parsed.definition, result.series);
   const hints = varied.flatMap((field): Hint[] => {
     const pairs = figures.flatMap((figure) => pairsOf(rows, figure, field, varied));
     const unequal = pairs.filter(([figure, a, b]) => a[figure] !== b[figure]);
     const large = unequal.filter(isLarge);
     if (runs === 1 && large.length > 0) return [ONE_RUN];
-    const chance = large.reduce(
-      (least, pair) => Math.min(least, chanceOf(...pair, pairs.length)),
-      1,
-    );
-    if (pairs.length === 0 || chance < CHANCE_SURE) return [];
+    if (pairs.length === 0 || large.some((pair) => differ(...pair))) return [];
     const path = plainPath(field.path);
     const extent = unequal.length === 0 ? "at all" : `by as much as ${EFFECT_MIN}%`;
-    const effect = chance < CHANCE_MIN
-      ? "makes a difference that may still be chance"
-      : `moves no figure here ${large.length > 0 ? "beyond chance" : extent}`;
-    const text = `Varying \`${path}\` ${effect}${when} (${names}).`;
+    const effect = large.length > 0 ? "beyond chance" : extent;
+    const text = `Varying \`${path}\` moves no figure here ${effect}${when} (${names}).`;
     const cause = causeOf(parsed, path) ?? noiseHint(large, runs);
     return [cause === null ? { text, isNote: true } : { ...cause, text: `${text} ${cause.text}` }];
   });
@@ -106,12 +95,31 @@ function causeOf(parsed: ParsedQuestion, path: string): Hint | null {
   if (plotsTime && path === "network.bytesPerSecond") return sizeHint(parsed);
   if (NEEDS_CAPACITY.test(path) && parsed.asksMovedBy("load")) return capacityHint(parsed);
   if (path === "workload.rate" && parsed.asksKind("availability")) return capacityHint(parsed);
+  if (path === "workload.operations" && "forMs" in parsed.first.workload) {
+    return { text: "The load also ends after `workload.forMs`, which may come first." };
+  }
+  const mayBeStale = parsed.asks("stale") &&
+    parsed.scenarios.some(({ config: { n, r, w } }) => r + w <= n);
+  if (mayBeStale && !NEEDS_FAULT.test(path)) return readBackHint(parsed);
   const needsFault = NEEDS_FAULT.test(path) ||
     !parsed.asksMovedBy("load") && parsed.asksMovedBy("faults");
   if (!needsFault || parsed.first.faults.length > 0) return null;
   return {
     text: "The question has no fault.",
     remedy: { label: "Add random crashes", fault: "Random crashes" },
+  };
+}
+
+/** Partial quorums need no fault for a stale get, but the get must come just after a put. */
+function readBackHint(parsed: ParsedQuestion): Hint | null {
+  const { workload } = parsed.first;
+  const path = "workload.readBack";
+  if (workload.kind !== "mix" || workload.trace || workload.readBack || parsed.varies(path)) {
+    return null;
+  }
+  return {
+    text: "Few gets follow a put of their key closely enough to miss it.",
+    remedy: { label: "Read each put back at once", set: { [path]: [1] } },
   };
 }
 

@@ -97,6 +97,7 @@ export function hintsOf(parsed: ParsedQuestion): Hint[] {
     deadNodeHint(parsed),
     gossipHint(parsed),
     contextHint(parsed),
+    overwriteHint(parsed),
     loadHint(parsed),
     diskHint(parsed),
     roundHint(parsed),
@@ -182,6 +183,17 @@ function contextHint(parsed: ParsedQuestion): Hint | null {
   return {
     text: "The clients share what they have read, so they seldom write siblings.",
     remedy: { label: "Let each know only its own reads", set: { [path]: [false] } },
+  };
+}
+
+function overwriteHint(parsed: ParsedQuestion): Hint | null {
+  const overwrites = ({ config, workload }: Scenario): boolean =>
+    config.mode === "lww" && workload.kind === "mix" && workload.acts.put > 0;
+  if (!parsed.asksKind("loss") || !parsed.scenarios.some(overwrites)) return null;
+  return {
+    text:
+      "Under lww, writes that a put without a context has overwritten do not count as lost, even if a fault destroyed them first. To count those, let the clients read before they write, with the act update.",
+    isNote: true,
   };
 }
 

@@ -29,6 +29,10 @@ Deno.test("judge: failed puts are said beside a figure of gets, and the setting 
 Deno.test("judge: a throughput says what limits it", async () => {
   const closed = (clients) => ({ ...LOAD, rate: undefined, clients });
   const narrow = { latency: "1", bytesPerSecond: 10_000 };
+  const failing = {
+    config: { r: 3, w: 3 },
+    faults: [{ kind: "crash", node: "n1", atMs: 0, downMs: 9_000 }],
+  };
   const cases = [
     ["the offered rate", { capacity: CAPACITY }],
     ["the number of clients, which", { capacity: CAPACITY, workload: closed(1) }],
@@ -36,9 +40,23 @@ Deno.test("judge: a throughput says what limits it", async () => {
     ["the nodes", { capacity: CAPACITY, workload: { ...LOAD, rate: 2_000 } }],
     ["the bandwidth", { network: narrow, workload: { ...LOAD, rate: 500 } }],
     ["the number of clients, or by the bandwidth", { network: narrow, workload: closed(20) }],
-    ["the requests that fail", {
-      config: { r: 3, w: 3 },
-      faults: [{ kind: "crash", node: "n1", atMs: 0, downMs: 9_000 }],
+    ["the requests that fail", failing],
+    ["the requests that fail", { ...failing, workload: closed(4) }],
+    // Only 6% more than the nodes can serve.
+    ["the nodes", {
+      nodes: 1,
+      config: { n: 1 },
+      capacity: { ...CAPACITY, queueMax: 10 },
+      workload: { operations: 2_000, rate: 500, acts: { get: 1 } },
+    }],
+    ["the busiest node", {
+      nodes: 12,
+      capacity: CAPACITY,
+      workload: { ...closed(30), keys: 1, acts: { get: 1 } },
+    }],
+    ["answers that come late", {
+      network: { latency: "all=150" },
+      workload: { ...LOAD, rate: 400, warmUpMs: 100 },
     }],
   ];
   for (const [limit, file] of cases) {
@@ -104,4 +122,26 @@ Deno.test("judge: traffic that depends on ties says so, until the delays have a 
   match((await judged("repairBytes", file)).said, /ties decide races/);
   equal((await judged("p50", file)).said, "");
   equal((await judged("repairBytes", { ...file, network: BASE.network })).said, "");
+});
+
+Deno.test("judge: a loss under lww says that overwriting hides it", async () => {
+  const modes = { vary: { "config.mode": ["dvv", "lww"] }, runs: 1 };
+  match((await judged("lost", modes)).answer, /Under lww, .* do not count as lost/);
+  const workload = { ...LOAD, acts: { update: 1 } };
+  doesNotMatch((await judged("lost", { ...modes, workload })).answer, /Under lww/);
+});
+
+Deno.test("judge: stale gets that are merely rare need no fault", async () => {
+  const file = { workload: { ...LOAD, keys: 500 }, vary: { quorums: ["3/1/1", "3/2/2"] } };
+  match((await judged("stale", file)).said, /Few gets follow .*: set workload.readBack to 1\.$/);
+});
+
+Deno.test("judge: a loss without any put is empty, and sends nobody to another row", async () => {
+  const { said } = await judged("lost", { workload: { ...LOAD, acts: { get: 1 } } });
+  match(said, /^At 1 of 1 points?, lost is empty, as nothing was put\.$/);
+});
+
+Deno.test("judge: more operations than a timed load has time for say so", async () => {
+  const file = { workload: { ...LOAD, forMs: 500 }, vary: { "workload.operations": [300, 600] } };
+  match((await judged("p50", file)).said, /at all .* ends after workload.forMs/);
 });

@@ -10,8 +10,10 @@ const WORDS: Readonly<Record<Limit, string>> = {
   "rate": "the offered rate, not by the nodes",
   "clients": "the number of clients, which each wait for their answer",
   "nodes": "the nodes",
+  "busiest node": "the busiest node, which works more than twice as long as the average node",
   "links": "the bandwidth of the links",
   "failures": "the requests that fail",
+  "late answers": "answers that come late, which matter less in a longer load",
   "clients or links": "the number of clients, or by the bandwidth of the links",
   "clients or machine": "the number of clients, or by the machine that runs the nodes",
 };

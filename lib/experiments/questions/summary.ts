@@ -15,7 +15,7 @@ import {
 import { columnHead } from "../report/column_heads.ts";
 import { hasTooFew, legendOf, readable } from "../report/estimates.ts";
 import type { Definition } from "./definition.ts";
-import { areApart, CHANCE_MIN, comparerOf } from "./paired.ts";
+import { areApart, comparerOf } from "./paired.ts";
 import type { OwnPlot } from "./plots.ts";
 import { labelOf, OPERATION, placeOf } from "./varied.ts";
 import { KINDS } from "../figures/measured_run.ts";
@@ -85,7 +85,8 @@ export function summaryTable({ plots, varied }: Definition, measured: Measured):
  * figure, for each kind of operation. A further sentence follows if only a part of the load
  * overlapped with a fault.
  */
-export function answerSentence({ plots, varied, runs }: Definition, measured: Measured): string {
+export function answerSentence(definition: Definition, measured: Measured): string {
+  const { plots, varied, runs } = definition;
   const figure = plottedFigures(plots)[0] as Figure;
   const { kind, title, label } = FIGURES[figure];
   const unit = unitSuffixOf(label);
@@ -96,7 +97,7 @@ export function answerSentence({ plots, varied, runs }: Definition, measured: Me
     const digits = value >= 1_000 ? formatCount(value) : shortened;
     return `${digits}${unit}${hasTooFew(row, figure) ? "†" : ""}`;
   };
-  const chanceOf = comparerOf(varied, measured.series);
+  const differ = comparerOf(definition, measured.series);
   const rangeOf = (rows: readonly Row[]): string => {
     const sorted = rows.toSorted((a, b) => Number(a[figure]) - Number(b[figure]));
     const [low, high] = [sorted[0], sorted.at(-1)] as [Row, Row];
@@ -108,8 +109,7 @@ export function answerSentence({ plots, varied, runs }: Definition, measured: Me
     if (varied.length === 0) return valueOf(low);
     if (rows.length === 1) return placed(low);
     if (valueOf(low) === valueOf(high)) return `${valueOf(low)} at ${rows.length} points`;
-    const chance = chanceOf(figure, low, high, rows.length * (rows.length - 1) / 2);
-    const verdict = chance < CHANCE_MIN ? "holds run by run" : "may be chance";
+    const verdict = differ(figure, low, high) ? "holds run by run" : "may be chance";
     const caveat = runs > 1 && !areApart(figure, low, high) ? `, a difference that ${verdict}` : "";
     return `from ${placed(low)} to ${placed(high)}${caveat}`;
   };

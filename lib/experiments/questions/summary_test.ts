@@ -22,7 +22,8 @@ Deno.test("the answer names both ends, and compares them run by run", () => {
     "Operations served: for gets from 80% (R=2) to 99.98% (R=1).",
   );
   const overlapping = [{ served: 80, servedLow: 55 }, { served: 75, servedHigh: 100 }];
-  assert.match(answer(overlapping, [70, 80, 90], [65, 74, 86]), /holds run by run/);
+  assert.match(answer(overlapping, [70, 80, 90], [65, 75, 85.5]), /holds run by run/);
+  assert.match(answer(overlapping, [70, 80, 90], [65, 74, 86]), /may be chance/);
   assert.match(answer(overlapping, [70, 80, 90], [86, 74, 65]), /may be chance/);
   assert.match(answer([{ served: null }]), /no point has a value/);
 });
