@@ -6,18 +6,15 @@ import {
   type Column,
   columnsOf,
   isNumeric,
-  lineOf,
-  listOf,
   metricsOf,
   named,
   numbersOf,
   seriesBy,
   type Subject,
 } from "../tables/columns.ts";
-import { LineError } from "../tables/measurements.ts";
-import { summaryColumns } from "../tables/summaries.ts";
 import type { Table } from "../tables/table.ts";
 import { hasClock, hasDate, isTime } from "./curve_times.ts";
+import { refuseOwnTable } from "./own_tables.ts";
 
 /** Patterns for the heading of a column of loads, from the most to the least certain. */
 const LOAD_WORDS = [
@@ -127,17 +124,11 @@ function seriesOf(table: Table, others: readonly Column[], times: readonly Colum
 
 /**
  * Returns a warning if a wide table has no column that is clearly the time, because its rows may
- * then be the results of different settings. Throws {@link LineError} if they are labelled
- * summaries.
+ * then be the results of different settings.
  */
 function doubtsAboutTimes(table: Table, columns: Column[], times: readonly Column[]): string[] {
   const isTimed = times.some((column) => namesTime(column) || !isNumeric(column));
   if (isTimed || table.head === null || columns.length < 3) return [];
-  const signs = summaryColumns(columns);
-  if (signs.length > 0 && !columns.every(isNumeric)) {
-    const why = `no column holds times, and each row is a summary (${listOf(signs)})`;
-    throw new LineError(lineOf(table), `${why}. ${LOADS.advice}`);
-  }
   return ["Warning: no column is headed as the time, so check that the rows follow each other."];
 }
 
@@ -146,6 +137,7 @@ function doubtsAboutTimes(table: Table, columns: Column[], times: readonly Colum
  * column that the user has named. Throws {@link LineError} if the choice is unclear.
  */
 export function curveColumns(table: Table, asked: string | undefined) {
+  if (asked === undefined) refuseOwnTable(table, LOADS.advice);
   const all = columnsOf(table);
   const columns = all.filter(({ first }) => first.length > 0);
   const wanted = askedColumn(columns, asked);

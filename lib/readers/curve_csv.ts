@@ -245,6 +245,10 @@ function pointsOf(
   // may have a row for each host.
   const addsUp = isLog || column?.series !== undefined && times.length > 0;
   const groups = new Map<string | number, (TimeCell & { load: string; digits: string })[]>();
+  // In `seconds.csv` of `dynamo load`, the last row counts the requests of only a part of a second.
+  const isShort = (cells: readonly string[]): boolean =>
+    table.head?.cells.slice(0, 2).join() === "atSeconds,seconds" &&
+    cells[1] !== table.firstRows[0]?.cells[1];
   let rows = 0;
   let gaps = 0;
   table.scan((row) => {
@@ -252,6 +256,7 @@ function pointsOf(
     // Skip a first row without any digit: it holds the units of the header, and is not data.
     if (line === table.firstRows[0]?.line && table.head && !/\p{N}/u.test(cells.join())) return;
     if (column?.series && cells[column.series.index] !== column.series.name) return;
+    if (isShort(cells)) return;
     const time = times.length === 0 ? `${rows}` : timeText(cells, times);
     const load = column === null ? "1" : cellOf(table, row, column);
     rows++;

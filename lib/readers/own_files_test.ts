@@ -26,9 +26,9 @@ const REFUSED = /^refused: /;
 const FILES: Record<string, [string, RegExp, RegExp]> = {
   "load's figures.csv": [LOAD, /^Read 12 percentiles from columns put, get/, /not loads over time/],
   "load's seconds.csv": [
-    "atSeconds,seconds,get ok,get p50Ms,get p99Ms\n0,1,112,4.4,16.5\n1,1,92,4.4,11.5",
+    "atSeconds,seconds,get ok,get p50Ms,get p99Ms\n0,1,112,4.4,16.5\n1,1,92,4.4,11.5\n2,0.02,3,4,9",
     SUMMARY,
-    /^Read 2 loads from column get ok.*times from column atSeconds. Format: a table.$/,
+    /^Read 2 loads from column get ok of f, 92 to 112; times from column atSeconds. Format: a table.$/,
   ],
   "a question's rows.csv, all.csv and runs.csv": [ROWS, SUMMARY, SUMMARY],
   "a question's slowest.csv": [
@@ -41,15 +41,17 @@ const FILES: Record<string, [string, RegExp, RegExp]> = {
     /^refused: .*points of curves/,
     REFUSED,
   ],
+  "a question's exposure.csv": ["r,loadMs,during\n1,2043,25\n2,2051,26", SUMMARY, SUMMARY],
+  "a question's warned.csv": ['point,warning\n3,"At 1 of 5 points, ties"\n4,a', SUMMARY, SUMMARY],
   "a histogram": [`keys,ms,share\n${twice((ms) => `${ms},0.08`)}`, SUMMARY, REFUSED],
-  "an experiment's figures": ["by,figure,ms\na,read mean,3\nb,read mean,4", SUMMARY, SUMMARY],
+  "an experiment's figures": ["by,figure,ms\na,read mean,3\nb,read mean,4", SUMMARY, REFUSED],
   "an experiment's rows": [
     "cap,hints,drainMs,getP50,getP99\n2,600,25400,3,9\n64,600,1000,4,20",
     SUMMARY,
     /Warning: no column is headed as the time/,
   ],
-  "an experiment's counts, which could be anything": [
-    "merge,fault,items\nunion,lost,0\nunion,back,8",
+  "counts that could be anything": [
+    "merge,cause,items\nunion,lost,0\nunion,back,8",
     /Warning: .* says that column items holds latencies/,
     /Warning: no column is headed as the time/,
   ],
@@ -73,12 +75,12 @@ const FILES: Record<string, [string, RegExp, RegExp]> = {
     UNKNOWN,
   ],
   "grades": [
-    "student,task,result,detail\nann,clocks,pass,All 200 clusters passed every check.",
+    "student,task,result,detail\nann,clocks,pass,All 200 clusters passed every check.\nbob,ring,pass,",
     COURSE,
     COURSE,
   ],
   "answers.csv": [
-    "lesson,answer,right,at,hints\nring,b,true,2026-03-01T10:00:00Z,2",
+    "lesson,answer,right,at,hints\nring,b,true,2026-03-01T10:00:00Z,2\nring,a,false,2026-03-01T10:01:00Z,1",
     COURSE,
     COURSE,
   ],
@@ -118,4 +120,31 @@ Deno.test("own files: a named column of summaries is read with a warning, and a 
     const { medianMs, notes } = readSamples(`took_ms,${heads}\n7,1,2\n3,1,2`, "f").summary;
     assert.deepEqual([medianMs, notes], [5, []]);
   }
+});
+
+const tableOf = (heads: string, others: (i: number) => string) =>
+  [heads, ...Array.from({ length: 21 }, (_, i) => `${1 + i * 8 % 21},${others(i)}`)].join("\n");
+const saidOf = (text: string) => outcomeOf(() => describeSamples(readSamples(text, "f").summary));
+
+Deno.test("summaries: no column beside a mean or a deviation is read in silence", () => {
+  const cases = [
+    ["mean_ms,ci95_ms", SUMMARY],
+    ["mean_ms,jitter_ms", /Warning: column mean_ms suggests/],
+    ["latency_ms,sd_ms", /Warning: column sd_ms suggests/],
+  ];
+  for (const [heads, said] of cases) {
+    assert.match(saidOf(tableOf(heads, (i) => `1.${i % 7}`)), said);
+  }
+});
+
+Deno.test("summaries: samples and loads beside columns with such names are still read", () => {
+  const cases = [
+    ["latency_ms,slo_p50_ms,slo_p99_ms", () => "3,20"],
+    ["latency_ms,above_median,above_p99", (i) => `${i % 2 === 0},${i === 5}`],
+    ["sd_write_ms,id,max_bytes", (i) => `${i},${512 + i % 3}`],
+    ["W,A,R,S,p50,p99", (i) => `11,11,11,${i % 3},${i % 4}`],
+  ];
+  for (const [heads, others] of cases) assert.match(saidOf(tableOf(heads, others)), /median 11 ms/);
+  const weeks = "week,service,requests,p50,p99\n1,web,100,1.1,8\n2,web,137,1.2,9\n3,web,90,1,7";
+  assert.equal(readCurveCsv(weeks, "f").curve, "0:100,1:137,2:90");
 });

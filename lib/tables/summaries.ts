@@ -4,25 +4,38 @@
  */
 import { type Column, isNumeric, named } from "./columns.ts";
 
-const namesStatistic = named(
-  /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|std ?(dev)?|stdev|sd|rmse|sum|t?p ?\d\d+|\d+th|percentile|quantile)\b/,
+/** `sd` counts only at the end of a name, because `sd_write_ms` is more likely about a card. */
+const namesError = named(/\b(std ?(dev|err)?|stdev|ci ?\d*|iqr)\b|\bsd( .?s)?$/);
+const namesValue = named(
+  /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|rmse|sum|t?p ?\d\d+|\d+th|percentile|quantile)\b/,
 );
-const namesSpread = named(/\b(median|std ?(dev)?|stdev|sd|t?p ?[5-9]\d+|[5-9]\d+th)\b/);
+const namesPercentile = named(/\b(median|t?p ?[5-9]\d+|[5-9]\d+th)\b/);
 /** A log of single requests may have statistics of the requests so far beside each latency. */
 const isRunning = named(/\b(rolling|running|moving|cumulative|so far)\b/);
 
 export const isStatistic = (column: Column): boolean =>
-  namesStatistic(column) || /\d ?%|^0?\.9\d*$/.test(column.head);
+  namesValue(column) || namesError(column) || /\d ?%|^0?\.9\d*$/.test(column.head);
+
+export const isSpread = (column: Column): boolean =>
+  namesError(column) || namesPercentile(column) || /^[5-9]\S* ?%/.test(column.head);
+
+export const isConstant = ({ first }: Column): boolean =>
+  first.length >= 10 && new Set(first).size === 1;
+
+/** Returns the columns of numbers that are headed as statistics of their own row. */
+export function statisticsIn(columns: readonly Column[]): Column[] {
+  return columns.filter((column) => isStatistic(column) && isNumeric(column) && !isRunning(column));
+}
 
 /**
  * Returns the columns which show that a table holds summaries, or none if it does not. It takes two
  * statistics, one of them a percentile or a deviation, because `max_retries` and `avg_size` may
- * well describe a single request. A column that names each row's statistic is enough alone.
+ * well describe a single request. A constant column does not count, because it may be a target such
+ * as `slo_p99`. A column that names each row's statistic is enough alone.
  */
 export function summaryColumns(columns: readonly Column[]): Column[] {
-  const statistics = columns.filter((column) => isStatistic(column) && !isRunning(column));
-  const hasSpread = statistics.some((each) => namesSpread(each) || /^[5-9]\S* ?%/.test(each.head));
-  if (hasSpread && statistics.length > 1) return statistics;
+  const statistics = statisticsIn(columns).filter((column) => !isConstant(column));
+  if (statistics.some(isSpread) && statistics.length > 1) return statistics;
   const rows = Math.max(...columns.map(({ first }) => first.length));
   return columns.filter((column) =>
     named(/^(figure|statistic)$/)(column) && !isNumeric(column) && column.first.length === rows

@@ -5,7 +5,9 @@
 import assert from "node:assert/strict";
 import { ParameterError } from "../../config/parameters.ts";
 import { RELEASE } from "../../simulation/scenario/release.ts";
-import { columnsOf } from "../../tables/csv.ts";
+import { readCurveCsv } from "../../readers/curve_csv.ts";
+import { readSamples } from "../../readers/latencies/samples.ts";
+import { columnsOf, rowsToCsv } from "../../tables/csv.ts";
 import { type Engine, isCheckOf } from "../experiment.ts";
 import { plotSvg } from "../report/plot_svg.ts";
 import { answerOf, type PointResult, type Result, resultOf } from "../report/result.ts";
@@ -169,6 +171,12 @@ for (const { name, engines, columns, plots, headline, claims = {} } of CATALOGUE
         assert.ok(column in columns, `the headline's '${column}' is a column`);
       }
       assert.match(answerOf(experimentNamed(name), result), /\d/);
+      for (const [table, rows] of Object.entries({ rows: result.rows, ...result.series })) {
+        for (const read of [readSamples, readCurveCsv]) {
+          const why = `${read.name} takes ${table}.csv for measurements: see own_tables.ts`;
+          assert.throws(() => read(rowsToCsv(rows), table), /Cannot read/, why);
+        }
+      }
       for (const plot of plots) {
         if (engine === "model" && plot.name === "latency") continue;
         assert.ok(plotSvg(plot, result) !== null, `plot '${plot.name}' has something to draw`);

@@ -111,21 +111,6 @@ const FORMATS: readonly Format[] = [
     latencies: ["get"],
     writes: ["put"],
   },
-  {
-    name: "an experiment",
-    signature: /\bseed\W+key\W+endedUs\W+tookMs\b/i,
-    advice: "It has only the slowest request of each run",
-  },
-  {
-    name: "an experiment",
-    signature: /\bms\W+within\W+slower\b/i,
-    advice: "Its rows are points of curves: copy percentiles into rows such as p50,2ms and p99,9ms",
-  },
-  {
-    name: "the course",
-    signature: /\b(student\W+task\W+result\W+detail|lesson\W+answer\W+right\W+at\W+hints)\b/i,
-    advice: "It has students' results, not measurements",
-  },
   { ...K6, signature: /^(?=.*metric.?name)(?=.*timestamp).*metric.?value/im, read: readTable },
   {
     ...K6,

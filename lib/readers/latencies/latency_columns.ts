@@ -28,8 +28,15 @@ import {
 } from "../../tables/columns.ts";
 import { LineError } from "../../tables/measurements.ts";
 import { shareOf, spansTail } from "../../tables/percentiles.ts";
-import { isStatistic, summaryColumns } from "../../tables/summaries.ts";
+import {
+  isConstant,
+  isSpread,
+  isStatistic,
+  statisticsIn,
+  summaryColumns,
+} from "../../tables/summaries.ts";
 import type { Table } from "../../tables/table.ts";
+import { refuseOwnTable } from "../own_tables.ts";
 import type { Format } from "./formats.ts";
 
 const COUNT = /\b(count|frequency|freq|occurrences|buckets?|le)\b/;
@@ -42,13 +49,13 @@ const OTHER =
 const SETTING = /\b(timeout|deadline|limit|threshold|ttl|interval|day)\b/;
 /** A column whose numbers are all at least this large holds Unix times, not latencies. */
 const EPOCH_MIN = 1e9;
+const MANY = "that each row stands for many requests";
 
 const isBucket = (column: Column) =>
   named(/^(count|frequency|freq|occurrences|le|buckets?)$/)(column) && isNumeric(column) ||
   /^[\d.]+ ?\w* ?[-–] ?[\d.]+ ?[mµun]?s$/.test(column.first[0] ?? "") ||
   isRange(column) && (isNamed(column) || /\d ?[mµun]?s/.test(column.first[0] ?? ""));
 const isRange = ({ first }: Column) => /^[<≤([]=? ?\d/.test(first[0] ?? "");
-const isConstant = ({ first }: Column) => first.length >= 10 && new Set(first).size === 1;
 const isNamed = ({ head }: Column) => namesLatency(head) || hasShortUnit(head);
 const hasUnit = ({ head, first }: Column) =>
   headOf(head).unit !== null || first.some((cell) => quantityOf(cell)?.unit);
@@ -101,8 +108,10 @@ export function latencyColumns(table: Table, format: Format | null, asked?: stri
   const all = columnsOf(table);
   const columns = metricsOf(table, LATENCIES, asked) ?? all;
   const label = labelColumn(all);
-  const statistics = format === null && label === undefined ? summaryColumns(all) : [];
-  if (statistics.length > 0 && asked === undefined) refuseSummary(table, statistics);
+  if (asked === undefined) refuseOwnTable(table, LATENCIES.advice);
+  const isPlain = format === null && label === undefined && !namesAllLegs(all.map(headText));
+  const signs = isPlain ? summaryColumns(all) : [];
+  if (signs.length > 0 && asked === undefined) refuseSummary(table, signs);
   const known = asked === undefined
     ? choiceByFormat(columns, format) ?? choiceByLegs(table, columns)
     : null;
@@ -116,8 +125,11 @@ export function latencyColumns(table: Table, format: Format | null, asked?: stri
   const legs = seriesBy(table, labels, column).find((series) => namesAllLegs(series.map(headText)));
   const isGuess = !asked && !legs && !label && all.length > 2 && column.head !== "" &&
     !column.series && !isNamed(column) && !hasUnit(column);
+  // A single statistic of times is too weak a sign for a refusal.
+  const isOfTimes = (each: Column) => each !== column && (isSpread(each) || hasUnit(each));
+  const [sign] = [...signs, ...isPlain ? statisticsIn(all).filter(isOfTimes) : []];
   const warnings = [
-    ...statistics.length > 0 ? [`Warning: ${summaryReason(statistics)}.`] : [],
+    ...sign ? [`Warning: column ${nameOf(sign)} suggests ${MANY}.`] : [],
     ...isGuess ? [`Warning: no heading says that column ${nameOf(column)} holds latencies.`] : [],
   ];
   return {
@@ -189,7 +201,8 @@ function requireSingleLatencies(
 ): void {
   // A table of several histograms begins again at a low value for each of them.
   const falls = numbersOf(chosen).filter((value, i, values) => value <= (values[i - 1] ?? -1));
-  const isSorted = chosen.first.length > 1 && 10 * falls.length <= chosen.first.length;
+  const fallsMax = asked ? 0 : chosen.first.length / 10;
+  const isSorted = chosen.first.length > 1 && falls.length <= fallsMax;
   const isCounted = (column: Column) =>
     isSorted && isNumeric(column) && (named(COUNT)(column) || named(AMOUNT)(column));
   const speaksAgainst = (column: Column) =>
@@ -206,10 +219,7 @@ function requireSingleLatencies(
   if (sign !== undefined) refuseSummary(table, [sign]);
 }
 
-function summaryReason(signs: readonly Column[]): string {
-  return `column ${listOf(signs.slice(0, 1))} shows that each row stands for many requests`;
-}
-
 function refuseSummary(table: Table, signs: readonly Column[]): never {
-  throw new LineError(lineOf(table), `${summaryReason(signs)}. ${LATENCIES.advice}`);
+  const why = `column ${listOf(signs.slice(0, 1))} shows ${MANY}`;
+  throw new LineError(lineOf(table), `${why}. ${LATENCIES.advice}`);
 }
