@@ -3,7 +3,6 @@
  * 400 runs of YCSB's CoreWorkload.
  */
 import assert from "node:assert/strict";
-import { setTimeout as delay } from "node:timers/promises";
 import { ScenarioClients } from "../../cluster/scenario/clients.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { readYcsb } from "../../lib/readers/ycsb.ts";
@@ -180,11 +179,13 @@ Deno.test("YCSB: a timed load ends although dead nodes refuse in no time", () =>
 
 Deno.test("YCSB: the clients of real nodes stop at maxexecutiontime", async () => {
   const runs = ["target=2000", "target=0"].map(async (target) => {
+    // Each request moves the clock, so that a busy machine cannot move the end of the load.
+    let nowUs = 0;
     const clients = new ScenarioClients({
       scenario: scenarioOf(`${TIMED}operationcount=0 maxexecutiontime=1 ${target}`),
       world: {},
-      sender: { send: () => delay(50, { kind: "refused" }) },
-      nowUs: () => Math.round(1_000 * performance.now()),
+      sender: { send: () => Promise.resolve({ kind: "refused" }).finally(() => nowUs += 10_000) },
+      nowUs: () => nowUs,
     });
     await clients.run(new AbortController().signal);
     const { operations, measuredFrom } = clients.history;
