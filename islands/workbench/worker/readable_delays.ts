@@ -8,7 +8,7 @@ import type { Definition } from "../../../lib/experiments/questions/definition.t
 import { readPlots } from "../../../lib/experiments/questions/plots.ts";
 import { combinations, plainPath, type Value } from "../../../lib/experiments/questions/varied.ts";
 import { DELAY_PATH, describeDelay, partsOf } from "../delay.ts";
-import { type Question } from "../question.ts";
+import type { Question } from "../question.ts";
 
 interface ReadableDelays {
   /**

@@ -104,7 +104,9 @@ Deno.test("recoverMs: is empty with its reason, and then meets no bound", async 
   for (const [more, why] of cases) {
     const row = await answer({ ...file, ...more });
     assert.equal(row.recoverMs, null, why);
-    assert.match(row.warnings, new RegExp(`recoverMs is empty because ${why}`));
+    // A change that was not made is a warning about all figures.
+    const subject = why.startsWith("the cluster") ? "point," : "recoverMs is empty because";
+    assert.match(row.warnings, new RegExp(`${subject} ${why}`));
     assert.partialDeepStrictEqual(row.checks, [{ passed: false, measured: "never recovered" }]);
   }
   const calm = await answer(file);

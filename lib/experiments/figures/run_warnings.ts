@@ -140,7 +140,10 @@ function lostWarnings({ operations, outcome }: MeasuredRun): string[] {
 
 /** Warns of each repair time that is empty, and of traffic that was counted only in part. */
 function repairWarnings({ convergence, recovery }: ScenarioOutcome): string[] {
-  const warnings = whyEmpty(convergence, recovery);
+  // A run that lacks one of its faults puts every figure in doubt, not only `recoverMs`.
+  const warnings = recovery === NOT_TIMED.refused
+    ? [...whyEmpty(convergence, NOT_TIMED.unasked), recovery.why as string]
+    : whyEmpty(convergence, recovery);
   if (convergence === NOT_TIMED.late) {
     warnings.push(
       `the run ended before its repair, so ${TRAFFIC_INCOMPLETE}: raise convergeWithinMs`,

@@ -13,10 +13,12 @@ import { STATED_RUNS } from "../questions/from_scenario.ts";
 import {
   bandwidthHint,
   capacityHint,
+  fixedRateHint,
   type Hint,
   type ParsedQuestion,
   VALUES_PER_SECOND,
 } from "./hints.ts";
+import { idleHint } from "./limits.ts";
 
 /** A difference below this percentage counts as flat, however sure it is. */
 const EFFECT_MIN = 2;
@@ -41,6 +43,10 @@ export function flatHints(parsed: ParsedQuestion, result: Judged): Hint[] {
   const names = figures.map((name) => FIGURES[name].title.toLowerCase()).join(" or ");
   const when = plots.some(({ table }) => table === "time") ? " over the whole run" : "";
   const differ = comparerOf(parsed.definition, result.series);
+  const { limits = [] } = result.series;
+  // More runs cannot move a throughput that the offered rate has set.
+  const isPaced = limits.every(({ limitedBy }) => limitedBy === "rate");
+  const mayHideEffect = ([figure]: Pair): boolean => !isPaced || figure !== "throughput";
   const hints = varied.flatMap((field): Hint[] => {
     const pairs = figures.flatMap((figure) => pairsOf(rows, figure, field, varied));
     const unequal = pairs.filter(([figure, a, b]) => a[figure] !== b[figure]);
@@ -51,7 +57,7 @@ export function flatHints(parsed: ParsedQuestion, result: Judged): Hint[] {
     const extent = unequal.length === 0 ? "at all" : `by as much as ${EFFECT_MIN}%`;
     const effect = large.length > 0 ? "beyond chance" : extent;
     const text = `Varying \`${path}\` moves no figure here ${effect}${when} (${names}).`;
-    const cause = causeOf(parsed, path) ?? noiseHint(large, runs);
+    const cause = causeOf(parsed, path, limits) ?? noiseHint(large.filter(mayHideEffect), runs);
     return [cause === null ? { text, isNote: true } : { ...cause, text: `${text} ${cause.text}` }];
   });
   return [...new Set(hints)];
@@ -87,13 +93,16 @@ function pairsOf(
     .flatMap((line) => line.flatMap((a, i) => line.slice(i + 1).map((b): Pair => [figure, a, b])));
 }
 
-function causeOf(parsed: ParsedQuestion, path: string): Hint | null {
+function causeOf(parsed: ParsedQuestion, path: string, limits: readonly Row[]): Hint | null {
   const plotsTime = parsed.asksMovedBy("load") || parsed.asksKind("repair");
   const isAboutSize = path === "workload.valueBytes" ||
     path === "workload.keys" && parsed.asksKind("repair");
   if (plotsTime && isAboutSize) return bandwidthHint(parsed);
   if (plotsTime && path === "network.bytesPerSecond") return sizeHint(parsed);
-  if (NEEDS_CAPACITY.test(path) && parsed.asksMovedBy("load")) return capacityHint(parsed);
+  if (NEEDS_CAPACITY.test(path) && parsed.asksMovedBy("load")) {
+    const paced = path === "workload.clients" ? fixedRateHint(parsed) : null;
+    return paced ?? capacityHint(parsed) ?? idleHint(parsed, limits);
+  }
   if (path === "workload.rate" && parsed.asksKind("availability")) return capacityHint(parsed);
   if (path === "workload.operations" && "forMs" in parsed.first.workload) {
     return { text: "The load also ends after `workload.forMs`, which may come first." };

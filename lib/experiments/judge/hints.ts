@@ -204,14 +204,17 @@ function countHint(parsed: ParsedQuestion): Hint | null {
 }
 
 function loadHint(parsed: ParsedQuestion): Hint | null {
-  if (!parsed.asksMovedBy("load")) return null;
+  if (!parsed.asksMovedBy("load") || !variesLoad(parsed)) return null;
+  return fixedRateHint(parsed) ?? capacityHint(parsed);
+}
+
+export function fixedRateHint(parsed: ParsedQuestion): Hint | null {
   const hasFixedRate = "rate" in parsed.first.workload && !parsed.varies("workload.rate");
-  const unpaced = { label: "Let each client ask without a pause", set: { "workload.rate": [] } };
-  if (hasFixedRate && parsed.varies("workload.clients")) {
-    const text = "The clients share a fixed rate, so more of them make no more load.";
-    return { text, remedy: unpaced };
-  }
-  return variesLoad(parsed) ? capacityHint(parsed) : null;
+  if (!hasFixedRate || !parsed.varies("workload.clients")) return null;
+  return {
+    text: "The clients share a fixed rate, so more of them make no more load.",
+    remedy: { label: "Let each client ask without a pause", set: { "workload.rate": [] } },
+  };
 }
 
 function variesLoad(parsed: ParsedQuestion): boolean {

@@ -145,3 +145,29 @@ Deno.test("judge: more operations than a timed load has time for say so", async 
   const file = { workload: { ...LOAD, forMs: 500 }, vary: { "workload.operations": [300, 600] } };
   match((await judged("p50", file)).said, /at all .* ends after workload.forMs/);
 });
+
+Deno.test("judge: a flat curve is put down to what holds the load back, not to chance", async () => {
+  const clients = await judged("throughput", { vary: { "workload.clients": [1, 10] } });
+  match(clients.said, /^Varying .*\)\. The clients share a fixed rate/);
+  const delays = { vary: { "network.latency": ["1", "900"] }, workload: { ...LOAD, rate: 10 } };
+  doesNotMatch((await judged("throughput", delays)).answer, /runs can tell|intervals are wide/);
+  const keys = { capacity: CAPACITY, vary: { "workload.keys": [500, 5_000] } };
+  match((await judged("p50", keys)).said, /No node works .*: leave out workload.rate/);
+});
+
+Deno.test("judge: a throughput in a closed loop gets no advice to give a rate", async () => {
+  const file = {
+    workload: { ...LOAD, rate: undefined, clients: 2, operations: 900 },
+    faults: [{ kind: "pause", node: "n1", atMs: 100, forMs: 600 }],
+  };
+  match((await judged("p99", file)).said, /give the workload a rate/);
+  doesNotMatch((await judged("throughput", file)).said, /give the workload a rate/);
+});
+
+Deno.test("judge: a change of members that was not made is said of any figure", async () => {
+  const { said } = await judged("p50", {
+    nodes: 3,
+    faults: [{ kind: "leave", node: "n3", atMs: 0 }],
+  });
+  match(said, /^At [^,]+, the cluster did not make a change/);
+});

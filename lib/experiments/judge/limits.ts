@@ -34,14 +34,19 @@ export function limitNotes(parsed: ParsedQuestion, limits: readonly Row[] = []):
     const where = rows.length === limits.length
       ? "The"
       : `At ${places.join("; ")}${more > 0 ? ` and ${more} more` : ""}, the`;
-    const isLiftable = ["rate", "clients"].includes(limit) &&
-      !parsed.varies("workload.rate", "workload.clients", "workload.think");
+    const isLiftable = ["rate", "clients"].includes(limit);
     return {
       text: `${where} throughput is limited by ${WORDS[limit]}.`,
       remedy: isLiftable ? remedyFor(parsed, rows) : undefined,
       isNote: true,
     };
   });
+}
+
+/** Returns a hint if the nodes have a capacity, but the load is too light to feel it. */
+export function idleHint(parsed: ParsedQuestion, limits: readonly Row[]): Hint | null {
+  if (!parsed.first.capacity || limits.some(({ busy }) => !(Number(busy) < 50))) return null;
+  return { text: "No node works even half of the time.", remedy: remedyFor(parsed, limits) };
 }
 
 /**
@@ -52,6 +57,7 @@ export function limitNotes(parsed: ParsedQuestion, limits: readonly Row[] = []):
 function remedyFor(parsed: ParsedQuestion, limits: readonly Row[]): Remedy | undefined {
   const { workload, capacity } = parsed.first;
   if (!capacity || workload.kind !== "mix" || workload.trace || workload.curve) return undefined;
+  if (parsed.varies("workload.rate", "workload.clients", "workload.think")) return undefined;
   const needed = limits.map(({ inProgress, busy }) => 100 * Number(inProgress) / Number(busy));
   const clients = Math.ceil(rounded(CLIENTS_MARGIN * Math.max(...needed), 2));
   if (!(clients <= CLIENTS_MAX)) return undefined;

@@ -27,8 +27,8 @@ const isAfterRequests = (figure: Figure): boolean => !isOfRequests(figure);
 
 /** The figures on which a warning bears, by a part of its text. */
 const BEARINGS: readonly [words: string, test: (figure: Figure) => boolean][] = [
-  [NOT_TIMED.refused.why as string, () => true],
-  [GIVE_A_RATE, isOfRequests],
+  // A rate would set the throughput, instead of measuring it better.
+  [GIVE_A_RATE, (figure) => isOfRequests(figure) && figure !== "throughput"],
   [LOADS_DIFFER, isOfRequests],
   [AFTER_REQUESTS, isOfRequests],
   [AMONG_REQUESTS, isOfRequests],
