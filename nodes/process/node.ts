@@ -64,6 +64,8 @@ export interface RunningNode {
   useCredentials(credentials: Credentials): void;
   /** Makes `/ready` fail, and keeps serving for `ms`; see {@link Shutdown}. */
   drain(ms: number | undefined): Promise<void>;
+  /** Keeps serving for a moment, until busy clients have heard of the stop. */
+  announce(): Promise<void>;
   stop(pace: StopPace): Promise<void>;
 }
 
@@ -136,6 +138,7 @@ export async function startNode(
     settled,
     useCredentials,
     drain: (ms) => shutdown.drain(ms),
+    announce: () => shutdown.announce(),
     stop: (pace) => shutdown.stop(pace),
   };
 }

@@ -110,6 +110,7 @@ export class NodeRunner {
    */
   async stop(pace: StopPace): Promise<void> {
     this.isStopping = true;
+    await this.node?.announce();
     await this.node?.stop(pace);
   }
 

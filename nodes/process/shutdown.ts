@@ -110,6 +110,14 @@ export class Shutdown {
     await pause(ms);
   }
 
+  /** Keeps serving until busy clients have heard of the stop. That is the least of step 1. */
+  async announce(): Promise<void> {
+    const { rest, requests } = this.node;
+    const leftMs = requests.announceStop() + ANNOUNCE_MS - performance.now();
+    const hasBusyClients = performance.now() < rest.lastClientMs() + QUIET_MS.prompt;
+    if (hasBusyClients && leftMs > 0) await pause(leftMs);
+  }
+
   /**
    * Stops the node (steps 2 to 5). A second call waits for the same stop, and speeds it up if its
    * pace is `prompt`.
@@ -122,7 +130,8 @@ export class Shutdown {
   private async run(pace: StopPace): Promise<void> {
     const { service, rest, requests, listening, changes, log } = this.node;
     const { port } = listening;
-    const notListening = this.closeListener();
+    requests.announceStop();
+    const notListening = port.stopListening().then(() => requests.endKeepAlive());
     const sentAway = notListening.then(() => port.sendAway());
     // A prompt stop refuses at once, because the node may have found that it must not serve. So
     // does a stop without clients of HTTP/2: a quick refusal keeps others from connecting.
@@ -151,16 +160,6 @@ export class Shutdown {
       port.connections > 0 && performance.now() < rest.lastClientMs() + this.quietMs
     );
     await listening.close();
-  }
-
-  /** Closes the listener once busy clients know of the stop. Returns the end of keep-alive. */
-  private async closeListener(): Promise<number> {
-    const { rest, requests, listening } = this.node;
-    const leftMs = requests.announceStop() + ANNOUNCE_MS - performance.now();
-    const hasBusyClients = performance.now() < rest.lastClientMs() + QUIET_MS.prompt;
-    if (hasBusyClients && leftMs > 0) await pause(leftMs);
-    await listening.port.stopListening();
-    return requests.endKeepAlive();
   }
 }
 
@@ -195,8 +194,12 @@ export class RunningRequests {
 
   private readonly onAnswer = (response: Response): Response => {
     this.size--;
-    if (this.announcedAtMs !== null) response.headers.set(STOPPING_HEADER, "true");
-    if (this.keepAliveEndedAtMs !== null) response.headers.set("connection", "close");
+    if (this.announcedAtMs === null) return response;
+    response.headers.set(STOPPING_HEADER, "true");
+    // A client that moves to other nodes leaves its connection idle, and the stop waits for that.
+    // With this timeout, `node:http` closes the connection after one idle second.
+    if (this.keepAliveEndedAtMs === null) response.headers.set("keep-alive", "timeout=2");
+    else response.headers.set("connection", "close");
     return response;
   };
 }

@@ -9,6 +9,7 @@ async function stopOfBusyNode(stop) {
   const startedMs = performance.now();
   const seen = {};
   const answer = async () => [...(await requests.count(Promise.resolve(new Response()))).headers];
+  const stopAccepting = () => seen.servedMs = performance.now() - startedMs;
   const port = {
     connections: 0,
     sendAway() {},
@@ -19,7 +20,7 @@ async function stopOfBusyNode(stop) {
   };
   await stop(
     new Shutdown({
-      service: { host: { requestsWaiting: 0 }, drain() {}, stopAccepting() {}, close() {} },
+      service: { host: { requestsWaiting: 0 }, drain() {}, stopAccepting, close() {} },
       rest: { batches: { open: 0 }, lastClientMs: () => performance.now() },
       requests,
       listening: { port, close() {} },
@@ -30,15 +31,17 @@ async function stopOfBusyNode(stop) {
 }
 
 const STOPS = {
-  prompt: (shutdown) => shutdown.stop("prompt"),
-  planned: (shutdown) => shutdown.drain(0).then(() => shutdown.stop("planned")),
+  prompt: (shutdown) => shutdown.announce().then(() => shutdown.stop("prompt")),
+  planned: (shutdown) =>
+    shutdown.drain(0).then(() => shutdown.announce()).then(() => shutdown.stop("planned")),
 };
 
 for (const [pace, stop] of Object.entries(STOPS)) {
   Deno.test(`a ${pace} stop makes no client connect as the listener closes`, async () => {
-    const { whileListening, afterwards, listenedMs } = await stopOfBusyNode(stop);
-    deepEqual(whileListening, [[STOPPING_HEADER, "true"]]);
+    const { whileListening, afterwards, listenedMs, servedMs } = await stopOfBusyNode(stop);
+    deepEqual(whileListening, [["keep-alive", "timeout=2"], [STOPPING_HEADER, "true"]]);
     deepEqual(afterwards, [["connection", "close"], [STOPPING_HEADER, "true"]]);
     ok(listenedMs > 90, `the client had only ${listenedMs} ms to hear of the stop`);
+    ok(servedMs > 90, `the node refused requests after ${servedMs} ms`);
   });
 }
