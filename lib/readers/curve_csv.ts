@@ -248,7 +248,7 @@ function pointsOf(
   // In `seconds.csv` of `dynamo load`, the last row counts the requests of only a part of a second.
   const isShort = (cells: readonly string[]): boolean =>
     table.head?.cells.slice(0, 2).join() === "atSeconds,seconds" &&
-    cells[1] !== table.firstRows[0]?.cells[1];
+    /^0[.,]/.test(cells[1] ?? "");
   let rows = 0;
   let gaps = 0;
   table.scan((row) => {
@@ -256,11 +256,10 @@ function pointsOf(
     // Skip a first row without any digit: it holds the units of the header, and is not data.
     if (line === table.firstRows[0]?.line && table.head && !/\p{N}/u.test(cells.join())) return;
     if (column?.series && cells[column.series.index] !== column.series.name) return;
-    if (isShort(cells)) return;
     const time = times.length === 0 ? `${rows}` : timeText(cells, times);
     const load = column === null ? "1" : cellOf(table, row, column);
     rows++;
-    if (load === null) {
+    if (load === null || isShort(cells)) {
       gaps++;
       return;
     }

@@ -26,9 +26,9 @@ const REFUSED = /^refused: /;
 const FILES: Record<string, [string, RegExp, RegExp]> = {
   "load's figures.csv": [LOAD, /^Read 12 percentiles from columns put, get/, /not loads over time/],
   "load's seconds.csv": [
-    "atSeconds,seconds,get ok,get p50Ms,get p99Ms\n0,1,112,4.4,16.5\n1,1,92,4.4,11.5\n2,0.02,3,4,9",
+    "atSeconds,seconds,get ok,get p50Ms,get p99Ms\n0,1.001,112,4.4,16.5\n1,1,92,4.4,11.5\n2,0.02,3,4,9",
     SUMMARY,
-    /^Read 2 loads from column get ok of f, 92 to 112; times from column atSeconds. Format: a table.$/,
+    /^Read 2 loads from column get ok of f, 92 to 112; times from column atSeconds. Format: a table. Rows .* left out \(1 of them\).$/,
   ],
   "a question's rows.csv, all.csv and runs.csv": [ROWS, SUMMARY, SUMMARY],
   "a question's slowest.csv": [
@@ -56,8 +56,9 @@ const FILES: Record<string, [string, RegExp, RegExp]> = {
     /Warning: no column is headed as the time/,
   ],
   "bench's table": [
-    "system   op  ops/s  p50 ms  p99 ms  CPU ms/op\ndynamo  put    340   10.74   28.96       1.25\n" +
-    "dynamo  get    985    3.44   13.55       0.52",
+    "system   op  bytes  clients  ops/s  p50 ms  p99 ms\n" +
+    "dynamo  put    100        1    340   10.74   28.96\n" +
+    "dynamo  get    100        1    985    3.44   13.55",
     SUMMARY,
     SUMMARY,
   ],
@@ -129,6 +130,7 @@ const saidOf = (text: string) => outcomeOf(() => describeSamples(readSamples(tex
 Deno.test("summaries: no column beside a mean or a deviation is read in silence", () => {
   const cases = [
     ["mean_ms,ci95_ms", SUMMARY],
+    ["latency_ms,variance", /Warning: column variance suggests/],
     ["mean_ms,jitter_ms", /Warning: column mean_ms suggests/],
     ["latency_ms,sd_ms", /Warning: column sd_ms suggests/],
   ];
@@ -142,9 +144,12 @@ Deno.test("summaries: samples and loads beside columns with such names are still
     ["latency_ms,slo_p50_ms,slo_p99_ms", () => "3,20"],
     ["latency_ms,above_median,above_p99", (i) => `${i % 2 === 0},${i === 5}`],
     ["sd_write_ms,id,max_bytes", (i) => `${i},${512 + i % 3}`],
+    ["latency_ms,ci_job,max_retries", (i) => `${i % 5},${i % 3}`],
     ["W,A,R,S,p50,p99", (i) => `11,11,11,${i % 3},${i % 4}`],
   ];
   for (const [heads, others] of cases) assert.match(saidOf(tableOf(heads, others)), /median 11 ms/);
+  assert.match(saidOf(tableOf(...cases.at(-1))), /Warning: column p50 suggests/);
+  assert.match(saidOf("label,from,to,latency_ms\na,1,2,11\nb,2,1,11"), /median 11 ms/);
   const weeks = "week,service,requests,p50,p99\n1,web,100,1.1,8\n2,web,137,1.2,9\n3,web,90,1,7";
   assert.equal(readCurveCsv(weeks, "f").curve, "0:100,1:137,2:90");
 });

@@ -6,7 +6,7 @@ import { lineOf } from "../tables/columns.ts";
 import { LineError } from "../tables/measurements.ts";
 import type { Table } from "../tables/table.ts";
 
-/** For each kind of table, runs of headings by which it is known. */
+/** For each kind of table, runs of headings by which it is known. `$` follows the last one. */
 const OWN_TABLES: Readonly<Record<string, readonly string[]>> = {
   "an experiment's table, which has only the slowest request of each run": [
     "seed,key,endedUs,tookMs",
@@ -16,7 +16,7 @@ const OWN_TABLES: Readonly<Record<string, readonly string[]>> = {
     "operations,served,mean,p50",
     "loadMs,during",
     "limitedBy,busy",
-    "label,from,to",
+    "label,from,to,$",
     "point,warning",
     // The tables of built-in experiments that the readers' general rules would let through.
     "held,differing",
@@ -34,13 +34,13 @@ const OWN_TABLES: Readonly<Record<string, readonly string[]>> = {
     "durability,percentile,ms",
     "durability,mean,p50",
   ],
-  "a benchmark's table, in which each row is a summary": ["system,op,ops/s"],
+  "a benchmark's table, in which each row is a summary": ["system,op,bytes,clients"],
   "a table of students' results": ["student,task,result,detail", "lesson,answer,right,at,hints"],
 };
 
 /** Throws {@link LineError} if the table is one of these. `advice` says what to give instead. */
 export function refuseOwnTable(table: Table, advice: string): void {
-  const heads = `,${table.head?.cells.join()},`;
+  const heads = `,${table.head?.cells.join()},$,`;
   for (const [kind, signs] of Object.entries(OWN_TABLES)) {
     if (!signs.some((sign) => heads.includes(`,${sign},`))) continue;
     throw new LineError(lineOf(table), `it is ${kind}. ${advice}`);

@@ -4,8 +4,8 @@
  */
 import { type Column, isNumeric, named } from "./columns.ts";
 
-/** `sd` counts only at the end of a name, because `sd_write_ms` is more likely about a card. */
-const namesError = named(/\b(std ?(dev|err)?|stdev|ci ?\d*|iqr)\b|\bsd( .?s)?$/);
+/** `sd` and `ci` count only at the end of a name, unlike in `sd_write_ms` and `ci_job`. */
+const namesError = named(/\b(std ?(dev|err)?|stdev|variance|ci ?9\d|iqr)\b|\b(sd|ci)( .?s)?$/);
 const namesValue = named(
   /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|rmse|sum|t?p ?\d\d+|\d+th|percentile|quantile)\b/,
 );

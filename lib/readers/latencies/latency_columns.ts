@@ -109,13 +109,20 @@ export function latencyColumns(table: Table, format: Format | null, asked?: stri
   const columns = metricsOf(table, LATENCIES, asked) ?? all;
   const label = labelColumn(all);
   if (asked === undefined) refuseOwnTable(table, LATENCIES.advice);
-  const isPlain = format === null && label === undefined && !namesAllLegs(all.map(headText));
+  const isPlain = format === null && label === undefined;
   const signs = isPlain ? summaryColumns(all) : [];
-  if (signs.length > 0 && asked === undefined) refuseSummary(table, signs);
+  const isNamedByUser = asked !== undefined || namesAllLegs(all.map(headText));
+  if (signs.length > 0 && !isNamedByUser) refuseSummary(table, signs);
+  // A single statistic of times is too weak a sign for a refusal.
+  const ofTimes = isPlain
+    ? statisticsIn(all).filter((each) => isSpread(each) || hasUnit(each))
+    : [];
+  const doubts = [...signs, ...ofTimes].slice(0, 1)
+    .map((sign) => `Warning: column ${nameOf(sign)} suggests ${MANY}.`);
   const known = asked === undefined
     ? choiceByFormat(columns, format) ?? choiceByLegs(table, columns)
     : null;
-  if (known !== null) return known;
+  if (known !== null) return { ...known, notes: [...known.notes, ...doubts] };
   const others = columns.filter((each) => each !== label);
   const { column, notes } = chooseColumn(table, others, LATENCIES, asked);
   if (!labelColumn(all, column) && !column.series) {
@@ -125,11 +132,8 @@ export function latencyColumns(table: Table, format: Format | null, asked?: stri
   const legs = seriesBy(table, labels, column).find((series) => namesAllLegs(series.map(headText)));
   const isGuess = !asked && !legs && !label && all.length > 2 && column.head !== "" &&
     !column.series && !isNamed(column) && !hasUnit(column);
-  // A single statistic of times is too weak a sign for a refusal.
-  const isOfTimes = (each: Column) => each !== column && (isSpread(each) || hasUnit(each));
-  const [sign] = [...signs, ...isPlain ? statisticsIn(all).filter(isOfTimes) : []];
   const warnings = [
-    ...sign ? [`Warning: column ${nameOf(sign)} suggests ${MANY}.`] : [],
+    ...doubts,
     ...isGuess ? [`Warning: no heading says that column ${nameOf(column)} holds latencies.`] : [],
   ];
   return {
