@@ -1,4 +1,5 @@
 /** Finds what limits the throughput of a point: the load that is offered, or the cluster. */
+import type { Operation } from "../../simulation/workload/history.ts";
 import { rounded, type Row } from "../experiment.ts";
 import type { MeasuredRun } from "./measured_run.ts";
 import { workBetween } from "./work.ts";
@@ -11,6 +12,7 @@ export type Limit =
   | "links"
   | "failures"
   | "late answers"
+  | "failures or links"
   | "clients or links"
   | "clients or machine";
 
@@ -31,19 +33,24 @@ export interface Strain {
   readonly served: number;
   /** The share of the requests that a node refused as an overload. */
   readonly refused: number;
+  /** The share of the clients' waiting time that was spent on requests that failed. */
+  readonly wasted: number;
   /** The mean number of requests that were waiting for their answer. */
   readonly inProgress: number;
 }
 
 /** From this share on, a node or a link counts as full, and a cluster as keeping up. */
 const NEARLY_ALL = 0.9;
-/** From this share on, a node is overloaded, even if the cluster seems to keep up. */
-const OVERLOADED = 0.98;
-/** Below this evenness, the other nodes have time to spare, so more of them would not help. */
-const EVENNESS_MIN = 0.5;
+/** From this share on, the whole offered rate is served, however busy a node is. */
+const ALL = 0.98;
+/** Below this evenness, the other nodes have time to spare, so more of them may not help. */
+const EVENNESS_MIN = 2 / 3;
+/** From this share of the waiting time on, failures hold a closed loop back. */
+const WASTED_MAX = 0.5;
 
 export function strainOf(run: MeasuredRun): Strain {
-  const { operations, outcome: { scenario: { workload, network, faults }, history, work } } = run;
+  const { operations, outcome: { scenario, history, work } } = run;
+  const { nodes, workload, network, faults } = scenario;
   const { tally, counts } = run.sample("all");
   const lastStartUs = operations.reduce((last, { startedAt }) => Math.max(last, startedAt), 0);
   const sendingUs = lastStartUs - history.measuredFrom;
@@ -52,7 +59,10 @@ export function strainOf(run: MeasuredRun): Strain {
     network.bytesPerSecond ?? Infinity,
     ...faults.flatMap((fault) => fault.kind === "bandwidth" ? fault.bytesPerSecond : []),
   );
-  const working = busyUs.filter((us) => us > 0);
+  // A spare counts only if it has done any work.
+  const working = busyUs.filter((us, i) => us > 0 || i < nodes.length);
+  const waitedUs = (some: readonly Operation[]): number =>
+    some.reduce((sum, { startedAt, endedAt }) => sum + endedAt - startedAt, 0);
   const throughput = counts.completed / counts.seconds;
   return {
     isOpenLoop: workload.kind !== "mix" || workload.openLoop === true,
@@ -62,7 +72,8 @@ export function strainOf(run: MeasuredRun): Strain {
     keptUp: throughput * sendingUs / 1e6 / tally.attempted,
     served: tally.ok / tally.attempted,
     refused: operations.filter(({ reason }) => reason === "overloaded").length / tally.attempted,
-    inProgress: throughput * (tally.latency.meanMs ?? 0) / 1_000,
+    wasted: waitedUs(operations.filter(({ outcome }) => outcome !== "ok")) / waitedUs(operations),
+    inProgress: waitedUs(operations) / 1e6 / counts.seconds,
   };
 }
 
@@ -72,14 +83,16 @@ export function limitRow(runs: readonly Strain[]): Row {
     runs.reduce((sum, run) => sum + run[name], 0) / runs.length;
   const limitOf = (): Limit => {
     const isOpenLoop = runs[0]?.isOpenLoop;
-    const keepsUp = isOpenLoop && mean("keptUp") >= NEARLY_ALL;
-    const isFull = mean("busy") >= (keepsUp ? OVERLOADED : NEARLY_ALL);
-    if (isFull || mean("refused") > 1 - OVERLOADED) {
+    if (isOpenLoop && mean("keptUp") >= ALL) return "rate";
+    if (mean("busy") >= NEARLY_ALL || mean("refused") > 1 - ALL) {
       return mean("evenness") < EVENNESS_MIN ? "busiest node" : "nodes";
     }
-    if (keepsUp) return "rate";
-    if (mean("traffic") >= NEARLY_ALL) return isOpenLoop ? "links" : "clients or links";
-    if (mean("served") < NEARLY_ALL) return "failures";
+    if (isOpenLoop && mean("keptUp") >= NEARLY_ALL) return "rate";
+    const mayFillLink = mean("traffic") >= NEARLY_ALL;
+    if (mean("served") < NEARLY_ALL || !isOpenLoop && mean("wasted") > WASTED_MAX) {
+      return mayFillLink ? "failures or links" : "failures";
+    }
+    if (mayFillLink) return isOpenLoop ? "links" : "clients or links";
     if (Number.isNaN(mean("busy"))) return isOpenLoop ? "nodes" : "clients or machine";
     return isOpenLoop ? "late answers" : "clients";
   };

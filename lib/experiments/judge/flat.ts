@@ -46,7 +46,8 @@ export function flatHints(parsed: ParsedQuestion, result: Judged): Hint[] {
   const { limits = [] } = result.series;
   // More runs cannot move a throughput that the offered rate has set.
   const isPaced = limits.every(({ limitedBy }) => limitedBy === "rate");
-  const mayHideEffect = ([figure]: Pair): boolean => !isPaced || figure !== "throughput";
+  const mayHideEffect = ([figure]: Pair): boolean =>
+    parsed.asks(figure) && !(isPaced && figure === "throughput");
   const hints = varied.flatMap((field): Hint[] => {
     const pairs = figures.flatMap((figure) => pairsOf(rows, figure, field, varied));
     const unequal = pairs.filter(([figure, a, b]) => a[figure] !== b[figure]);

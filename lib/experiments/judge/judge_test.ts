@@ -7,6 +7,7 @@ import { answerOf } from "../report/result.ts";
 const LOAD = { operations: 300, rate: 100, routing: "balancer", acts: { get: 1, put: 1 } };
 const BASE = { question: "?", runs: 3, network: { latency: "all=exp(1)" }, workload: LOAD };
 const CAPACITY = { stepsPerSecond: 1_000, queueMax: 1_000 };
+const SLOW = { kind: "slow-node", node: "n2", atMs: 0, forMs: 1e6, stepMs: 20 };
 
 async function judged(figure, file) {
   const question = { ...BASE, plots: [{ y: figure }], ...file };
@@ -54,6 +55,22 @@ Deno.test("judge: a throughput says what limits it", async () => {
       capacity: CAPACITY,
       workload: { ...closed(30), keys: 1, acts: { get: 1 } },
     }],
+    ["the busiest node", { workload: closed(30), faults: [SLOW] }],
+    // Nobody waits for the slow replica.
+    ["the offered rate", {
+      nodes: 3,
+      config: { r: 1 },
+      network: { zones: { a: { b: "1" } } },
+      workload: { ...LOAD, routing: "nearest", zone: "a", acts: { get: 1 } },
+      faults: [SLOW],
+    }],
+    // Few requests fail, but the clients spend most of their time on those.
+    ["the requests that fail", {
+      config: { r: 3, w: 3 },
+      workload: closed(4),
+      faults: [{ kind: "loss", probability: 0.005, atMs: 0, forMs: 1e6 }],
+    }],
+    ["the requests that fail, or", { ...failing, network: { bytesPerSecond: 30_000 } }],
     ["answers that come late", {
       network: { latency: "all=150" },
       workload: { ...LOAD, rate: 400, warmUpMs: 100 },
@@ -170,4 +187,16 @@ Deno.test("judge: a change of members that was not made is said of any figure", 
     faults: [{ kind: "leave", node: "n3", atMs: 0 }],
   });
   match(said, /^At [^,]+, the cluster did not make a change/);
+});
+
+Deno.test("judge: a loss in every run against a loss in none is no chance", async () => {
+  const wipe = { kind: "wipe", node: "*", atMs: 1_500, downMs: 50 };
+  const { answer } = await judged("lost", {
+    nodes: 3,
+    runs: 5,
+    workload: { ...LOAD, keys: 4 },
+    faults: [wipe, wipe, wipe],
+    vary: { "config.mode": ["dvv", "lww"] },
+  });
+  match(answer, /from 0% .*, a difference that holds run by run/);
 });

@@ -10,10 +10,11 @@ const WORDS: Readonly<Record<Limit, string>> = {
   "rate": "the offered rate, not by the nodes",
   "clients": "the number of clients, which each wait for their answer",
   "nodes": "the nodes",
-  "busiest node": "the busiest node, which works more than twice as long as the average node",
+  "busiest node": "the busiest node, while others have time to spare",
   "links": "the bandwidth of the links",
   "failures": "the requests that fail",
   "late answers": "answers that come late, which matter less in a longer load",
+  "failures or links": "the requests that fail, or by the bandwidth of the links",
   "clients or links": "the number of clients, or by the bandwidth of the links",
   "clients or machine": "the number of clients, or by the machine that runs the nodes",
 };

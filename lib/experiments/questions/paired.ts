@@ -32,12 +32,14 @@ export function comparerOf({ varied, points }: Definition, series: Series): Diff
       Number(x[figure] ?? NaN) - Number(y?.[figure] ?? NaN);
     // A value beside none is a difference, and so are two intervals that a table shows apart.
     if (Number.isNaN(differenceOf(a, b)) || areApart(figure, a, b)) return true;
+    const isLoss = FIGURES[figure].kind === "loss";
+    if (isLoss && areApart("runsWithLoss", a, b)) return true;
     const others = new Map(runs.get(keyOf(b))?.map((row) => [row.run, row]));
     const differences = (runs.get(keyOf(a)) ?? [])
       .map((row) => differenceOf(row, others.get(row.run))).filter(Number.isFinite);
     // A loss is all or nothing in a run, so only the number of runs that differ is evidence (the
     // sign test). Three such runs would otherwise agree perfectly.
-    const least = FIGURES[figure].kind === "loss" ? 2 / 2 ** differences.filter(Boolean).length : 0;
+    const least = isLoss ? 2 / 2 ** differences.filter(Boolean).length : 0;
     const chance = Math.max(least, chanceOfDifference(differenceOf(a, b), differences));
     return pairs * chance < CHANCE_MIN;
   };
