@@ -35,8 +35,9 @@ export interface Evidence {
   readonly roundMs: number;
   /** The longest time for which one occurrence of a recurring fault can leave calls unanswered. */
   readonly stallMs: number;
-  /** True if the run has faults. `mayHint` is true if it also has sloppy quorums. */
-  readonly hasFaults: boolean;
+  /** True if the run has faults, or gets, which may overtake a put and then repair a copy. */
+  readonly mayRepair: boolean;
+  /** True if the run has faults and sloppy quorums. */
   readonly mayHint: boolean;
   /**
    * One entry for each period of the run in which an operation began. The list is empty if the
@@ -71,7 +72,7 @@ export const RESOLUTION = 0.001;
 
 /** Returns the evidence of one run. `stale` holds the ids of the gets that read stale data. */
 export function evidenceOf(
-  scenario: Scenario,
+  { scenario, history }: ScenarioOutcome,
   operations: readonly Operation[],
   stale: ReadonlySet<number | undefined>,
 ): Evidence {
@@ -85,7 +86,8 @@ export function evidenceOf(
     reach,
     roundMs: roundMsOf(scenario),
     stallMs: Math.max(0, ...stallsMs),
-    hasFaults,
+    mayRepair: hasFaults ||
+      history.operations.some(({ kind, healing }) => kind === "get" && !healing),
     mayHint,
   };
   if (recurring.length === 0 && !hasQueues(scenario)) return { ...ofRun, periods: [] };

@@ -239,6 +239,18 @@ Deno.test("figures: a reply that arrives twice has its bytes twice", async () =>
   }
 });
 
+Deno.test("figures: no read repair in a few runs does not rule it out", async () => {
+  const { rows } = await ask({
+    workload: { ...PUTS, keys: 9_999, acts: { get: 1, put: 1 } },
+    runs: 3,
+  });
+  assert.equal(rows.length, 2);
+  for (const row of rows) {
+    assert.equal(row.repairBytesHigh, 0);
+    assert.match(row.tooFew, /repairBytes/);
+  }
+});
+
 Deno.test("figures: a mean of few runs is marked if faults may cause what no run has seen", async () => {
   assert.doesNotMatch((await ask({ workload: PUTS, runs: 3 })).rows[0].tooFew, /repairBytes/);
   const faults = [{ kind: "restart", node: "n1", atMs: 0 }];

@@ -172,13 +172,13 @@ export class MeasuredRun {
         reach: 0,
         roundMs: 0,
         stallMs: 0,
-        hasFaults: false,
+        mayRepair: false,
         mayHint: false,
         periods: [],
       };
       return { tally, counts, evidence, whyEmpty: new Set(), spanSeconds: seconds };
     }
-    const evidence = evidenceOf(scenario, this.operations.filter(isOfKind), this.stale);
+    const evidence = evidenceOf(this.outcome, this.operations.filter(isOfKind), this.stale);
     return { tally, counts, evidence, whyEmpty: new Set(whyEmpty(convergence, recovery)) };
   }
 

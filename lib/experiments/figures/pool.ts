@@ -113,8 +113,8 @@ class Pool {
 
   private hasTooFewRuns(figure: Figure): boolean {
     const values = this.valuesPerRun(figure);
-    const { hasFaults, mayHint } = this.sample.evidence;
-    const isPossible = values.some(Boolean) || (figure === "hints" ? mayHint : hasFaults);
+    const { mayRepair, mayHint } = this.sample.evidence;
+    const isPossible = values.some(Boolean) || (figure === "hints" ? mayHint : mayRepair);
     return FIGURES[figure].kind === "work" && isPossible && isRareAmongRuns(values);
   }
 
