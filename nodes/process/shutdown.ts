@@ -197,8 +197,9 @@ export class RunningRequests {
     if (this.announcedAtMs === null) return response;
     response.headers.set(STOPPING_HEADER, "true");
     // A client that moves to other nodes leaves its connection idle, and the stop waits for that.
-    // With this timeout, `node:http` closes the connection after one idle second.
-    if (this.keepAliveEndedAtMs === null) response.headers.set("keep-alive", "timeout=2");
+    // With this timeout, `node:http` closes the connection after two idle seconds. With a shorter
+    // one, the `fetch` of Node.js would connect again for each request.
+    if (this.keepAliveEndedAtMs === null) response.headers.set("keep-alive", "timeout=3");
     else response.headers.set("connection", "close");
     return response;
   };

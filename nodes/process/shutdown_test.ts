@@ -39,7 +39,7 @@ const STOPS = {
 for (const [pace, stop] of Object.entries(STOPS)) {
   Deno.test(`a ${pace} stop makes no client connect as the listener closes`, async () => {
     const { whileListening, afterwards, listenedMs, servedMs } = await stopOfBusyNode(stop);
-    deepEqual(whileListening, [["keep-alive", "timeout=2"], [STOPPING_HEADER, "true"]]);
+    deepEqual(whileListening, [["keep-alive", "timeout=3"], [STOPPING_HEADER, "true"]]);
     deepEqual(afterwards, [["connection", "close"], [STOPPING_HEADER, "true"]]);
     ok(listenedMs > 90, `the client had only ${listenedMs} ms to hear of the stop`);
     ok(servedMs > 90, `the node refused requests after ${servedMs} ms`);
