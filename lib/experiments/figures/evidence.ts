@@ -35,7 +35,7 @@ export interface Evidence {
   readonly roundMs: number;
   /** The longest time for which one occurrence of a recurring fault can leave calls unanswered. */
   readonly stallMs: number;
-  /** True if the run has faults, or gets, which may overtake a put and then repair a copy. */
+  /** True if the run has faults, or gets that may overtake a write and then repair a copy. */
   readonly mayRepair: boolean;
   /** True if the run has faults and sloppy quorums. */
   readonly mayHint: boolean;
@@ -80,14 +80,14 @@ export function evidenceOf(
   const ownedShare = Math.min(1, scenario.config.n / scenario.nodes.length);
   const reach = Math.max(0, ...recurring.map((fault) => "node" in fault ? ownedShare : 1));
   const hasFaults = scenario.faults.length > 0;
+  const hasGets = history.operations.some(({ kind, healing }) => kind === "get" && !healing);
   const mayHint = hasFaults && operations.some(({ options }) => options.sloppy);
   const stallsMs = recurring.filter(isSilent).map((fault) => endOf(fault) - fault.atMs);
   const ofRun = {
     reach,
     roundMs: roundMsOf(scenario),
     stallMs: Math.max(0, ...stallsMs),
-    mayRepair: hasFaults ||
-      history.operations.some(({ kind, healing }) => kind === "get" && !healing),
+    mayRepair: hasFaults || hasGets && history.operations.some(isWrite),
     mayHint,
   };
   if (recurring.length === 0 && !hasQueues(scenario)) return { ...ofRun, periods: [] };

@@ -249,6 +249,8 @@ Deno.test("figures: no read repair in a few runs does not rule it out", async ()
     assert.equal(row.repairBytesHigh, 0);
     assert.match(row.tooFew, /repairBytes/);
   }
+  const gets = await ask({ workload: { ...PUTS, acts: { get: 1 } }, runs: 3 });
+  assert.doesNotMatch(gets.rows[0].tooFew, /repairBytes/);
 });
 
 Deno.test("figures: a mean of few runs is marked if faults may cause what no run has seen", async () => {

@@ -1,4 +1,7 @@
 /** Finds what limits the throughput of a point: the load that is offered, or the cluster. */
+import { isStopped } from "../../faults/fault_traits.ts";
+import { US_PER_MS } from "../../faults/link_rules.ts";
+import { singleFaults } from "../../faults/recurrence.ts";
 import type { Operation } from "../../simulation/workload/history.ts";
 import { rounded, type Row } from "../experiment.ts";
 import type { MeasuredRun } from "./measured_run.ts";
@@ -21,7 +24,7 @@ export interface Strain {
   readonly isOpenLoop: boolean;
   /** The share of the time in which the busiest node worked; NaN on real processes. */
   readonly busy: number;
-  /** The mean work of the nodes, as a share of that of the busiest; NaN on real processes. */
+  /** The mean work of the running nodes, over that of the busiest; NaN on real processes. */
   readonly evenness: number;
   /**
    * The traffic of all links over the bandwidth of one, so no link can be full below 1. It is 0
@@ -33,7 +36,7 @@ export interface Strain {
   readonly served: number;
   /** The share of the requests that a node refused as an overload. */
   readonly refused: number;
-  /** The share of the clients' waiting time that was spent on requests that failed. */
+  /** The share of the clients' time that they spent waiting for requests that failed. */
   readonly wasted: number;
   /** The mean number of requests that were waiting for their answer. */
   readonly inProgress: number;
@@ -45,7 +48,7 @@ const NEARLY_ALL = 0.9;
 const ALL = 0.98;
 /** Below this evenness, the other nodes have time to spare, so more of them may not help. */
 const EVENNESS_MIN = 2 / 3;
-/** From this share of the waiting time on, failures hold a closed loop back. */
+/** From this share of the clients' time on, failures hold a closed loop back. */
 const WASTED_MAX = 0.5;
 
 export function strainOf(run: MeasuredRun): Strain {
@@ -59,10 +62,16 @@ export function strainOf(run: MeasuredRun): Strain {
     network.bytesPerSecond ?? Infinity,
     ...faults.flatMap((fault) => fault.kind === "bandwidth" ? fault.bytesPerSecond : []),
   );
-  // A spare counts only if it has done any work.
-  const working = busyUs.filter((us, i) => us > 0 || i < nodes.length);
-  const waitedUs = (some: readonly Operation[]): number =>
-    some.reduce((sum, { startedAt, endedAt }) => sum + endedAt - startedAt, 0);
+  // A node counts unless it is stopped in the middle of the load, and a spare if it has worked.
+  const middleMs = (lastStartUs - sendingUs / 2) / US_PER_MS;
+  const single = singleFaults(scenario);
+  const working = busyUs.filter((us, i) => {
+    const node = nodes[i];
+    return node === undefined ? us > 0 : !isStopped(single, node.id, middleMs);
+  });
+  const meanWaiting = (some: readonly Operation[]): number =>
+    some.reduce((sum, { startedAt, endedAt }) => sum + endedAt - startedAt, 0) / 1e6 /
+    counts.seconds;
   const throughput = counts.completed / counts.seconds;
   return {
     isOpenLoop: workload.kind !== "mix" || workload.openLoop === true,
@@ -72,8 +81,8 @@ export function strainOf(run: MeasuredRun): Strain {
     keptUp: throughput * sendingUs / 1e6 / tally.attempted,
     served: tally.ok / tally.attempted,
     refused: operations.filter(({ reason }) => reason === "overloaded").length / tally.attempted,
-    wasted: waitedUs(operations.filter(({ outcome }) => outcome !== "ok")) / waitedUs(operations),
-    inProgress: waitedUs(operations) / 1e6 / counts.seconds,
+    wasted: meanWaiting(operations.filter(({ outcome }) => outcome !== "ok")) / workload.clients,
+    inProgress: meanWaiting(operations),
   };
 }
 

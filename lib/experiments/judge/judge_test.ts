@@ -70,6 +70,18 @@ Deno.test("judge: a throughput says what limits it", async () => {
       workload: closed(4),
       faults: [{ kind: "loss", probability: 0.005, atMs: 0, forMs: 1e6 }],
     }],
+    ["the number of clients", {
+      config: { r: 3, w: 3 },
+      workload: { ...closed(4), think: "2000" },
+      faults: [{ kind: "loss", probability: 0.005, atMs: 0, forMs: 1e6 }],
+    }],
+    // A dead node has no time to spare.
+    ["the nodes", {
+      nodes: 3,
+      capacity: CAPACITY,
+      workload: closed(60),
+      faults: [{ kind: "crash", node: "*", atMs: 0, downMs: 1e6 }],
+    }],
     ["the requests that fail, or", { ...failing, network: { bytesPerSecond: 30_000 } }],
     ["answers that come late", {
       network: { latency: "all=150" },
