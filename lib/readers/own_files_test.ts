@@ -130,6 +130,7 @@ const saidOf = (text: string) => outcomeOf(() => describeSamples(readSamples(tex
 Deno.test("summaries: no column beside a mean or a deviation is read in silence", () => {
   const cases = [
     ["mean_ms,ci95_ms", SUMMARY],
+    ["latency_ms,upper", /Warning: column upper suggests/],
     ["latency_ms,variance", /Warning: column variance suggests/],
     ["mean_ms,jitter_ms", /Warning: column mean_ms suggests/],
     ["latency_ms,sd_ms", /Warning: column sd_ms suggests/],
@@ -150,6 +151,7 @@ Deno.test("summaries: samples and loads beside columns with such names are still
   for (const [heads, others] of cases) assert.match(saidOf(tableOf(heads, others)), /median 11 ms/);
   assert.match(saidOf(tableOf(...cases.at(-1))), /Warning: column p50 suggests/);
   assert.match(saidOf("label,from,to,latency_ms\na,1,2,11\nb,2,1,11"), /median 11 ms/);
+  assert.match(saidOf("latency_ms,slo_p50,slo_p99\n9,3,20\n11,3,20\n12,3,20"), /median 11 ms/);
   const weeks = "week,service,requests,p50,p99\n1,web,100,1.1,8\n2,web,137,1.2,9\n3,web,90,1,7";
   assert.equal(readCurveCsv(weeks, "f").curve, "0:100,1:137,2:90");
 });

@@ -5,7 +5,9 @@
 import { type Column, isNumeric, named } from "./columns.ts";
 
 /** `sd` and `ci` count only at the end of a name, unlike in `sd_write_ms` and `ci_job`. */
-const namesError = named(/\b(std ?(dev|err)?|stdev|variance|ci ?9\d|iqr)\b|\b(sd|ci)( .?s)?$/);
+const namesError = named(
+  /\b(std ?(dev|err)?|stdev|variance|ci ?9\d|iqr)\b|(\b(sd|ci)|^(lower|upper))( .?s)?$/,
+);
 const namesValue = named(
   /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|rmse|sum|t?p ?\d\d+|\d+th|percentile|quantile)\b/,
 );
@@ -19,8 +21,9 @@ export const isStatistic = (column: Column): boolean =>
 export const isSpread = (column: Column): boolean =>
   namesError(column) || namesPercentile(column) || /^[5-9]\S* ?%/.test(column.head);
 
-export const isConstant = ({ first }: Column): boolean =>
-  first.length >= 10 && new Set(first).size === 1;
+/** True if the column has the same value in all its rows, and has at least `rowsMin` of them. */
+export const isConstant = ({ first }: Column, rowsMin: number = 10): boolean =>
+  first.length >= rowsMin && new Set(first).size === 1;
 
 /** Returns the columns of numbers that are headed as statistics of their own row. */
 export function statisticsIn(columns: readonly Column[]): Column[] {
@@ -34,7 +37,7 @@ export function statisticsIn(columns: readonly Column[]): Column[] {
  * as `slo_p99`. A column that names each row's statistic is enough alone.
  */
 export function summaryColumns(columns: readonly Column[]): Column[] {
-  const statistics = statisticsIn(columns).filter((column) => !isConstant(column));
+  const statistics = statisticsIn(columns).filter((column) => !isConstant(column, 3));
   if (statistics.some(isSpread) && statistics.length > 1) return statistics;
   const rows = Math.max(...columns.map(({ first }) => first.length));
   return columns.filter((column) =>
