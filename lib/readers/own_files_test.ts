@@ -131,6 +131,8 @@ Deno.test("summaries: no column beside a mean or a deviation is read in silence"
   const cases = [
     ["mean_ms,ci95_ms", SUMMARY],
     ["latency_ms,upper", /Warning: column upper suggests/],
+    ["latency_ms,ci_low", /Warning: column ci_low suggests/],
+    ["latency_ms,lower_bound", /Warning: column lower_bound suggests/],
     ["latency_ms,variance", /Warning: column variance suggests/],
     ["mean_ms,jitter_ms", /Warning: column mean_ms suggests/],
     ["latency_ms,sd_ms", /Warning: column sd_ms suggests/],
@@ -146,6 +148,7 @@ Deno.test("summaries: samples and loads beside columns with such names are still
     ["latency_ms,above_median,above_p99", (i) => `${i % 2 === 0},${i === 5}`],
     ["sd_write_ms,id,max_bytes", (i) => `${i},${512 + i % 3}`],
     ["latency_ms,ci_job,max_retries", (i) => `${i % 5},${i % 3}`],
+    ["latency_ms,lower,upper", (i) => `${i % 5},${i % 3}`],
     ["W,A,R,S,p50,p99", (i) => `11,11,11,${i % 3},${i % 4}`],
   ];
   for (const [heads, others] of cases) assert.match(saidOf(tableOf(heads, others)), /median 11 ms/);

@@ -2,11 +2,12 @@
  * Recognises a table of summaries, in which each row describes many requests, as a benchmark's
  * report does. None of its columns holds single latencies, whatever that column's name and unit.
  */
+import { hasShortUnit } from "./cells.ts";
 import { type Column, isNumeric, named } from "./columns.ts";
 
 /** `sd` and `ci` count only at the end of a name, unlike in `sd_write_ms` and `ci_job`. */
 const namesError = named(
-  /\b(std ?(dev|err)?|stdev|variance|ci ?9\d|iqr)\b|(\b(sd|ci)|^(lower|upper))( .?s)?$/,
+  /\b(std ?(dev|err)?|stdev|variance|ci ?9\d|iqr)\b|\b(sd|ci)( .?s)?$/,
 );
 const namesValue = named(
   /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|rmse|sum|t?p ?\d\d+|\d+th|percentile|quantile)\b/,
@@ -18,15 +19,25 @@ const isRunning = named(/\b(rolling|running|moving|cumulative|so far)\b/);
 export const isStatistic = (column: Column): boolean =>
   namesValue(column) || namesError(column) || /\d ?%|^0?\.9\d*$/.test(column.head);
 
-export const isSpread = (column: Column): boolean =>
+const namesBound = named(/\b(lower|upper|ci (low|high))\b/);
+
+const isSpread = (column: Column): boolean =>
   namesError(column) || namesPercentile(column) || /^[5-9]\S* ?%/.test(column.head);
 
 /** True if the column has the same value in all its rows, and has at least `rowsMin` of them. */
 export const isConstant = ({ first }: Column, rowsMin: number = 10): boolean =>
   first.length >= rowsMin && new Set(first).size === 1;
 
+/** Returns the columns that suggest summaries, but are too weak a sign for a refusal. */
+export function doubtfulColumns(columns: readonly Column[]): Column[] {
+  return [
+    ...statisticsIn(columns).filter((column) => isSpread(column) || hasShortUnit(column.head)),
+    ...columns.filter((column) => namesBound(column) && isNumeric(column)),
+  ];
+}
+
 /** Returns the columns of numbers that are headed as statistics of their own row. */
-export function statisticsIn(columns: readonly Column[]): Column[] {
+function statisticsIn(columns: readonly Column[]): Column[] {
   return columns.filter((column) => isStatistic(column) && isNumeric(column) && !isRunning(column));
 }
 

@@ -29,10 +29,9 @@ import {
 import { LineError } from "../../tables/measurements.ts";
 import { shareOf, spansTail } from "../../tables/percentiles.ts";
 import {
+  doubtfulColumns,
   isConstant,
-  isSpread,
   isStatistic,
-  statisticsIn,
   summaryColumns,
 } from "../../tables/summaries.ts";
 import type { Table } from "../../tables/table.ts";
@@ -113,11 +112,7 @@ export function latencyColumns(table: Table, format: Format | null, asked?: stri
   const signs = isPlain ? summaryColumns(all) : [];
   const isNamedByUser = asked !== undefined || namesAllLegs(all.map(headText));
   if (signs.length > 0 && !isNamedByUser) refuseSummary(table, signs);
-  // A single statistic of times is too weak a sign for a refusal.
-  const ofTimes = isPlain
-    ? statisticsIn(all).filter((each) => isSpread(each) || hasUnit(each))
-    : [];
-  const doubts = [...signs, ...ofTimes].slice(0, 1)
+  const doubts = [...signs, ...isPlain ? doubtfulColumns(all) : []].slice(0, 1)
     .map((sign) => `Warning: column ${nameOf(sign)} suggests ${MANY}.`);
   const known = asked === undefined
     ? choiceByFormat(columns, format) ?? choiceByLegs(table, columns)
