@@ -69,9 +69,10 @@ export function strainOf(run: MeasuredRun): Strain {
     const node = nodes[i];
     return node === undefined ? us > 0 : !isStopped(single, node.id, middleMs);
   });
+  const waitedUs = ({ startedAt, endedAt }: Operation): number =>
+    Math.min(endedAt, lastStartUs) - startedAt;
   const meanWaiting = (some: readonly Operation[]): number =>
-    some.reduce((sum, { startedAt, endedAt }) => sum + endedAt - startedAt, 0) / 1e6 /
-    counts.seconds;
+    some.reduce((sum, each) => sum + waitedUs(each), 0) / sendingUs;
   const throughput = counts.completed / counts.seconds;
   return {
     isOpenLoop: workload.kind !== "mix" || workload.openLoop === true,

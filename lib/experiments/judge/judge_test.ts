@@ -212,3 +212,12 @@ Deno.test("judge: a loss in every run against a loss in none is no chance", asyn
   });
   match(answer, /from 0% .*, a difference that holds run by run/);
 });
+
+Deno.test("judge: a closed loop has no more requests in progress than clients", async () => {
+  const { series: { limits: [{ inProgress }] } } = await judged("throughput", {
+    config: { r: 3, w: 3 },
+    workload: { ...LOAD, rate: undefined, clients: 50 },
+    faults: [{ kind: "loss", probability: 0.01, atMs: 0, forMs: 1e6 }],
+  });
+  ok(inProgress > 45 && inProgress <= 50, `${inProgress}`);
+});
