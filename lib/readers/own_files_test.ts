@@ -131,7 +131,8 @@ Deno.test("summaries: no column beside a mean or a deviation is read in silence"
   const cases = [
     ["mean_ms,ci95_ms", SUMMARY],
     ["latency_ms,upper", /Warning: column upper suggests/],
-    ["latency_ms,ci_low", /Warning: column ci_low suggests/],
+    ["latency_ms,ci_lo", /Warning: column ci_lo suggests/],
+    ["latency_ms,low", /Warning: column low suggests/],
     ["latency_ms,lower_bound", /Warning: column lower_bound suggests/],
     ["latency_ms,variance", /Warning: column variance suggests/],
     ["mean_ms,jitter_ms", /Warning: column mean_ms suggests/],
