@@ -36,7 +36,7 @@ export interface Strain {
   readonly served: number;
   /** The share of the requests that a node refused as an overload. */
   readonly refused: number;
-  /** The share of the clients' time that they spent waiting for requests that failed. */
+  /** The time spent waiting for requests that failed, over the clients' measured time. */
   readonly wasted: number;
   /** The mean number of requests that were waiting for their answer. */
   readonly inProgress: number;
@@ -56,34 +56,35 @@ export function strainOf(run: MeasuredRun): Strain {
   const { nodes, workload, network, faults } = scenario;
   const { tally, counts } = run.sample("all");
   const lastStartUs = operations.reduce((last, { startedAt }) => Math.max(last, startedAt), 0);
-  const sendingUs = lastStartUs - history.measuredFrom;
-  const { busyUs, bytes } = workBetween(work, history.measuredFrom, lastStartUs);
+  // If all requests were sent at one moment, the load lasts until the last answer.
+  const untilUs = lastStartUs > history.measuredFrom ? lastStartUs : run.idleFromUs;
+  const sendingUs = untilUs - history.measuredFrom;
+  const { busyUs, bytes } = workBetween(work, history.measuredFrom, untilUs);
   const bytesPerSecond = Math.min(
     network.bytesPerSecond ?? Infinity,
     ...faults.flatMap((fault) => fault.kind === "bandwidth" ? fault.bytesPerSecond : []),
   );
   // A node counts unless it is stopped in the middle of the load, and a spare if it has worked.
-  const middleMs = (lastStartUs - sendingUs / 2) / US_PER_MS;
+  const middleMs = (untilUs - sendingUs / 2) / US_PER_MS;
   const single = singleFaults(scenario);
   const working = busyUs.filter((us, i) => {
     const node = nodes[i];
     return node === undefined ? us > 0 : !isStopped(single, node.id, middleMs);
   });
-  const waitedUs = ({ startedAt, endedAt }: Operation): number =>
-    Math.min(endedAt, lastStartUs) - startedAt;
-  const meanWaiting = (some: readonly Operation[]): number =>
-    some.reduce((sum, each) => sum + waitedUs(each), 0) / sendingUs;
+  const waitedUs = (some: readonly Operation[], toUs: number): number =>
+    some.reduce((sum, { startedAt, endedAt }) => sum + Math.min(endedAt, toUs) - startedAt, 0);
+  const failed = operations.filter(({ outcome }) => outcome !== "ok");
   const throughput = counts.completed / counts.seconds;
   return {
     isOpenLoop: workload.kind !== "mix" || workload.openLoop === true,
     busy: busyUs.length === 0 ? NaN : Math.min(1, Math.max(...busyUs) / sendingUs || 0),
     evenness: working.reduce((sum, us) => sum + us, 0) / working.length / Math.max(...working),
     traffic: 1e6 * bytes / sendingUs / bytesPerSecond,
-    keptUp: throughput * sendingUs / 1e6 / tally.attempted,
+    keptUp: throughput * (lastStartUs - history.measuredFrom) / 1e6 / tally.attempted,
     served: tally.ok / tally.attempted,
     refused: operations.filter(({ reason }) => reason === "overloaded").length / tally.attempted,
-    wasted: meanWaiting(operations.filter(({ outcome }) => outcome !== "ok")) / workload.clients,
-    inProgress: meanWaiting(operations),
+    wasted: waitedUs(failed, Infinity) / 1e6 / counts.seconds / workload.clients,
+    inProgress: waitedUs(operations, untilUs) / sendingUs,
   };
 }
 

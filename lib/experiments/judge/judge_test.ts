@@ -75,6 +75,8 @@ Deno.test("judge: a throughput says what limits it", async () => {
       workload: { ...closed(4), think: "2000" },
       faults: [{ kind: "loss", probability: 0.005, atMs: 0, forMs: 1e6 }],
     }],
+    // All requests are sent at the same moment.
+    ["the nodes", { capacity: CAPACITY, workload: closed(300) }],
     // A dead node has no time to spare.
     ["the nodes", {
       nodes: 3,
@@ -214,10 +216,11 @@ Deno.test("judge: a loss in every run against a loss in none is no chance", asyn
 });
 
 Deno.test("judge: a closed loop has no more requests in progress than clients", async () => {
-  const { series: { limits: [{ inProgress }] } } = await judged("throughput", {
+  const { series: { limits: [{ inProgress, limitedBy }] } } = await judged("throughput", {
     config: { r: 3, w: 3 },
     workload: { ...LOAD, rate: undefined, clients: 50 },
     faults: [{ kind: "loss", probability: 0.01, atMs: 0, forMs: 1e6 }],
   });
   ok(inProgress > 45 && inProgress <= 50, `${inProgress}`);
+  equal(limitedBy, "failures");
 });
