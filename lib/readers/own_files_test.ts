@@ -132,6 +132,7 @@ Deno.test("summaries: no column beside a mean or a deviation is read in silence"
     ["mean_ms,ci95_ms", SUMMARY],
     ["latency_ms,upper", /Warning: column upper suggests/],
     ["latency_ms,ci_lo", /Warning: column ci_lo suggests/],
+    ["latency_ms,boot_ci_low_95", /Warning: column boot_ci_low_95 suggests/],
     ["latency_ms,low", /Warning: column low suggests/],
     ["latency_ms,lower_bound", /Warning: column lower_bound suggests/],
     ["latency_ms,variance", /Warning: column variance suggests/],

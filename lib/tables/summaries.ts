@@ -19,7 +19,7 @@ const isRunning = named(/\b(rolling|running|moving|cumulative|so far)\b/);
 export const isStatistic = (column: Column): boolean =>
   namesValue(column) || namesError(column) || /\d ?%|^0?\.9\d*$/.test(column.head);
 
-const namesBound = named(/\b(lower|upper)\b|^(ci )?(low?|hi(gh)?)( .?s)?$/);
+const namesBound = named(/\b(lower|upper|ci (low?|hi(gh)?))\b|^(low?|hi(gh)?)( .?s)?$/);
 
 const isSpread = (column: Column): boolean =>
   namesError(column) || namesPercentile(column) || /^[5-9]\S* ?%/.test(column.head);
