@@ -124,7 +124,7 @@ export function describeNotation(mode: VersionMode, clocks: readonly string[]): 
   if (mode === "lww") return "The time is that of the coordinator’s clock.";
   const has = (sign: string) => clocks.some((clock) => clock.includes(sign));
   const rule = mode === "dvv"
-    ? "Clock [n1:2]: it includes n1’s first two writes."
+    ? "A clock such as [n1:2] includes n1’s first two writes."
     : "A plain clock [n1:2] claims n1’s first two writes, even unseen.";
   return rule +
     (has("+") ? " After +: that write alone." : "") +

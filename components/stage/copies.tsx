@@ -24,6 +24,8 @@ interface Arrangement {
   readonly points: readonly Point[];
   readonly scale: number;
   readonly values: readonly (readonly string[])[];
+  /** True if the values stand to the left of their chips, which keeps the chips near the node. */
+  readonly isMirrored: boolean;
 }
 
 interface CopyProps {
@@ -44,8 +46,9 @@ export function CopyChips({ node, layout, hasWords }: CopyProps) {
     ...faultTagsOf(node),
   ];
   const places = copy === null ? 0 : Math.max(1, chips.length);
-  const { points, scale, values } = (hasWords ? withValues(id, chips, tags, layout) : null) ??
-    alongRing(id, places, tags, layout);
+  const { points, scale, values, isMirrored } =
+    (hasWords ? withValues(id, chips, tags, layout) : null) ??
+      alongRing(id, places, tags, layout);
   const [first] = points as [Point];
   const size = CHIP_SIZE * scale;
   return (
@@ -63,6 +66,7 @@ export function CopyChips({ node, layout, hasWords }: CopyProps) {
           key={i}
           lines={lines}
           scale={scale}
+          isMirrored={isMirrored}
           {...points[i] as Point}
         />
       ))}
@@ -97,13 +101,17 @@ export function CopyChips({ node, layout, hasWords }: CopyProps) {
   );
 }
 
-/** Writes a version's value to the right of its chip, whose centre is the given point. */
-function Value({ lines, scale, x, y }: Point & { lines: readonly string[]; scale: number }) {
-  const left = x + (CHIP_SIZE / 2 + VALUE.gap) * scale;
+interface ValueProps extends Point, Pick<Arrangement, "scale" | "isMirrored"> {
+  readonly lines: readonly string[];
+}
+
+/** Writes a version's value beside its chip, whose centre is the given point. */
+function Value({ lines, scale, isMirrored, x, y }: ValueProps) {
+  const edge = x + (isMirrored ? -1 : 1) * (CHIP_SIZE / 2 + VALUE.gap) * scale;
   return (
-    <text class="copy-value" font-size={VALUE.size * scale}>
+    <text class={`copy-value ${isMirrored ? "is-mirrored" : ""}`} font-size={VALUE.size * scale}>
       {lines.map((line, i) => (
-        <tspan key={i} x={left} y={y + (i - (lines.length - 1) / 2) * VALUE.height * scale}>
+        <tspan key={i} x={edge} y={y + (i - (lines.length - 1) / 2) * VALUE.height * scale}>
           {`${line} `}
         </tspan>
       ))}
@@ -152,12 +160,13 @@ function withValues(
   ];
   const placed = placeBoxes(boxes, id, layout);
   if (placed === null) return null;
-  const { lefts, scale } = placed;
-  const points = lefts.map(({ x, y }, i) => ({
-    x: x + scale * (i < chips.length ? CHIP_SIZE : (boxes[i] as Box).width) / 2,
-    y,
-  }));
-  return { points, scale, values };
+  const { lefts, scale, isMirrored } = placed;
+  const points = lefts.map(({ x, y }, i) => {
+    const { width } = boxes[i] as Box;
+    const toChip = isMirrored ? width - CHIP_SIZE / 2 : CHIP_SIZE / 2;
+    return { x: x + scale * (i < chips.length ? toChip : width / 2), y };
+  });
+  return { points, scale, values, isMirrored };
 }
 
 /** Arranges bare chips and the tags in a row that follows the ring, as small as they must be. */
@@ -180,5 +189,5 @@ function alongRing(id: string, places: number, tags: readonly Tag[], layout: Lay
   );
   const points = rowAround(turn, radius, lengths.map((length) => length * scale))
     .map((each) => at(each, radius));
-  return { points, scale, values: [] };
+  return { points, scale, values: [], isMirrored: false };
 }

@@ -15,11 +15,14 @@ interface PlacedBoxes {
   /** The middle of each box's left edge. */
   readonly lefts: readonly Point[];
   readonly scale: number;
+  /** True if the boxes stand to the left of the ring, and so are aligned at their right edges. */
+  readonly isMirrored: boolean;
 }
 
 const LETTERS_MAX = 12;
 const LINES_MAX = 3;
-const GAP = 8;
+/** The gap between boxes. In a row it is wider, so that one value does not run into the next chip. */
+const GAP = { column: 8, row: 18 };
 /** The radius beyond which the nodes leave room. */
 const CLEAR_RADIUS = RING_RADIUS + NODE_RADIUS_MAX + 5;
 /** How far text may reach from the centre. `stage.css` leaves a margin at the picture's sides. */
@@ -47,8 +50,10 @@ export function linesOf(text: string): string[] {
 export function placeBoxes(boxes: readonly Box[], id: string, layout: Layout): PlacedBoxes | null {
   const turn = layout.turnOf(id);
   const isColumn = Math.abs(Math.sin(2 * Math.PI * turn)) > 0.5;
+  const isMirrored = isColumn && Math.sin(2 * Math.PI * turn) < 0;
   const lengths = boxes.map(({ width, height }) => isColumn ? height : width);
-  const length = lengths.reduce((sum, each) => sum + GAP + each);
+  const gap = isColumn ? GAP.column : GAP.row;
+  const length = lengths.reduce((sum, each) => sum + gap + each);
   const breadth = Math.max(...boxes.map(({ width, height }) => isColumn ? width : height));
   for (const scale of SCALES) {
     const half = isColumn
@@ -57,14 +62,15 @@ export function placeBoxes(boxes: readonly Box[], id: string, layout: Layout): P
     const centre = nearestCentre(half, turn);
     if (!fits(centre, half, turn, layout.roomOf(id))) continue;
     let offset = 0;
-    const lefts = lengths.map((each) => {
+    const lefts = lengths.map((each, i) => {
       const start = offset;
-      offset += scale * (each + GAP);
+      const indent = isMirrored ? scale * (breadth - (boxes[i] as Box).width) : 0;
+      offset += scale * (each + gap);
       return isColumn
-        ? { x: centre.x - half.x, y: centre.y - half.y + start + scale * each / 2 }
+        ? { x: centre.x - half.x + indent, y: centre.y - half.y + start + scale * each / 2 }
         : { x: centre.x - half.x + start, y: centre.y };
     });
-    return { lefts, scale };
+    return { lefts, scale, isMirrored };
   }
   return null;
 }

@@ -24,13 +24,15 @@ export const BEATS: readonly Beat[] = [
     button: "",
     acts: "",
     sentence: "Ann shops at a site that runs on five servers.",
-    note: "They are called nodes, and are named n1 to n5. Her cart is still empty.",
+    note:
+      "They are called nodes. The ring is not a cable: it only puts them in order. Her cart is empty.",
   },
   {
     button: "Add milk",
     acts: "300.add.Ann",
-    sentence: "Three nodes, the cart’s owners, each save a copy.",
-    note: "Each square is a copy. The 1 means that this is the cart’s first version.",
+    sentence: "The cart is saved on three nodes, called its owners.",
+    note:
+      "They are the first three on the ring. Each square is a copy, and its 1 stands for version 1.",
   },
   {
     button: "Crash n3",
@@ -43,7 +45,7 @@ export const BEATS: readonly Beat[] = [
     acts: "4300.add.Ann",
     sentence: "It still works: n4 stands in, and keeps the new cart as a hint for n3.",
     note:
-      "Of the three new copies, Ann needs only two to be saved. The green label counts those two.",
+      "A hint is a copy for an absent owner. Ann waits for only two of the three copies, as the green label shows.",
   },
   {
     button: "Bring n3 back",
@@ -55,20 +57,22 @@ export const BEATS: readonly Beat[] = [
     button: "Cut the network",
     acts: "8300.split",
     sentence: "n3 and n4 cannot reach the other three nodes.",
-    note: "No message crosses the red wall. Bob shares Ann’s cart, and he is on the other side.",
+    note:
+      "The network is split at the red wall. Bob shares Ann’s cart, and he is on the other side.",
   },
   {
     button: "Both shop",
     acts: "10300.add.Ann_10300.add.Bob",
     sentence: "Ann adds eggs, Bob adds tea, and each side saves a cart of its own.",
-    note: "Both have changed version 2, and neither has seen the other’s change. Which should win?",
+    note:
+      "Both have changed version 2. The numbers are only names: 4 is no newer than 3. Which should win?",
   },
   {
     button: "Heal the network",
     acts: "12300.heal",
     sentence: "Dynamo keeps both carts, so nobody’s item is lost.",
     note:
-      "Neither 3 nor 4 includes the other, so the owners pass both around, and each keeps both.",
+      "Each version records what its writer had seen. Neither writer had seen the other’s cart, so each owner keeps both.",
   },
   {
     button: "Add rice",

@@ -39,11 +39,12 @@ const [BREAD, EGGS, TEA] = ["2 milk, bread", "3 milk, bread, eggs", "4 milk, bre
 
 /** For each beat, its words and what makes them true. Changing the words asks for a new look. */
 const CLAIMS = [
-  [/runs on five servers.*named n1 to n5.*still empty/, (scene, run) => {
+  [/runs on five servers.*called nodes.*cart is empty/, (scene, run) => {
     assert.deepEqual(idsOf(scene, ({ isRunning }) => isRunning), ["n1", "n2", "n3", "n4", "n5"]);
     assert.deepEqual(run.operations.filter(({ client }) => client >= 0), []);
   }],
-  [/^Three nodes, the cart’s owners, each save a copy/, (scene) => {
+  [/^The cart is saved on three nodes, called its owners.*first three on the ring/, (scene) => {
+    assert.deepEqual([scene.keyTurn, [...scene.seats.keys()].slice(0, 3)], [0, ["n1", "n2", "n3"]]);
     assert.deepEqual(idsOf(scene, ({ role }) => role === "owner"), ["n1", "n2", "n3"]);
     assert.deepEqual(copies(scene), onOwners("1 milk"));
   }],
@@ -51,7 +52,7 @@ const CLAIMS = [
     assert.deepEqual(idsOf(scene, ({ state }) => state === "down"), ["n3"]);
     assert.deepEqual(copies(scene), onOwners("1 milk"));
   }],
-  [/^It still works: n4 stands in.*hint for n3.*three new copies, Ann needs only two/, (scene) => {
+  [/^It still works: n4 stands in.*hint for n3.*only two of the three copies/, (scene) => {
     assert.deepEqual(copies(scene), { n1: BREAD, n2: BREAD, n3: "1 milk", n4: BREAD });
     assert.deepEqual([scene.nodes[3].role, scene.nodes[3].hintsFor], ["stand-in", ["n3"]]);
     assert.deepEqual(tallies(scene), ["Ann W at n1: 2 served"]);
@@ -72,7 +73,7 @@ const CLAIMS = [
     const made = [0, 2].map((i) => scene.nodes[i].copy.versions[0]);
     assert.deepEqual(made.map(({ writer, parents }) => `${writer} ${parents}`), ["Ann 2", "Bob 2"]);
   }],
-  [/^Dynamo keeps both carts.*Neither 3 nor 4 includes the other/, (scene) => {
+  [/^Dynamo keeps both carts.*Neither writer had seen the other’s cart/, (scene) => {
     assert.deepEqual(scene.sides, []);
     assert.deepEqual(copies(scene), onOwners(`${EGGS} | ${TEA}`));
   }],
@@ -102,7 +103,7 @@ Deno.test("story: each sentence is true, and each beat brings at most one new sy
     seen.push(...added);
     assert.deepEqual(NEVER.filter(isDrawn), []);
     const chips = scene().nodes.flatMap(({ copy }) => copy?.versions ?? []);
-    assert.equal(page.split('class="copy-value"').length - 1, chips.length, "chips have words");
+    assert.equal(page.split('class="copy-value').length - 1, chips.length, "chips have words");
     stage.forward();
     await settled();
   }

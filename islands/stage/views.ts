@@ -1,6 +1,6 @@
 /**
- * Defines for each of the front page's five views its introduction, its example, and the pace at which it
- * plays.
+ * Defines for each of the front page's five views its introduction, its example, and the pace at
+ * which it plays.
  */
 import type { View } from "../../components/stage/views.ts";
 import { span } from "../pictures/parts.tsx";
@@ -21,8 +21,8 @@ const OPENING = "stored=true&acts=300.add.Ann";
 export const EXAMPLE_US = 2_299_998;
 
 /**
- * Each view's heading, the problem that it is about, what to try, and its example. An example is a list of knobs and actions, written as a URL
- * query.
+ * Each view's heading, the problem that it is about, what to try, and its example. An example is
+ * a list of knobs and actions, written as a URL query.
  */
 export const VIEWS = {
   "quorums": {
@@ -42,7 +42,7 @@ export const VIEWS = {
   },
   "clocks": {
     heading: "Which cart is newer?",
-    problem: "A store must tell a cart that replaces another from one that was written beside it.",
+    problem: "Of two versions of a cart, one may replace the other, or both may have to stay.",
     invitation:
       "Let both shoppers add an item in a split network, and click two versions to compare them.",
     example: "two carts conflict",
