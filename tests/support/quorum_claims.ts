@@ -8,12 +8,10 @@ import type { Timeline } from "../../lib/simulation/time_machine/timeline.ts";
 import type { Operation } from "../../lib/simulation/workload/history.ts";
 
 const SLOPPY = "a sloppy quorum also counts stand-ins";
-const CHANGES = ["join", "leave", "remove"];
 
-const has = ({ scenario }: Timeline, kinds: readonly string[]) =>
-  scenario.faults.some(({ kind }) => kinds.includes(kind));
 /** In other runs, a coordinator may not take the ring's owners for owners. */
-const isSettled = (run: Timeline) => !has(run, [...CHANGES, "wipe"]);
+const isSettled = ({ scenario }: Timeline) =>
+  !scenario.faults.some(({ kind }) => ["join", "leave", "remove", "wipe"].includes(kind));
 const copyAt = (run: Timeline, at: number, key: string, node: string) =>
   run.frameAt(at, key).keys.find((each) => each.key === key)?.copies
     .find((copy) => copy.node === node);
@@ -57,7 +55,7 @@ export function checkGap(
   [write, read]: readonly [Operation, Operation],
   answer: string,
   isStaleIfStrict: () => boolean,
-): "none" | "small" | "sloppy" | "moved" {
+): "none" | "small" | "sloppy" {
   const counted = /That write counted (.+?), and the read counted (.+?)\./.exec(answer);
   const [, sum, not, n, but] =
     /R \+ W = (\d) is (not )?more than N = (\d)(?:, but (.+?))?, so two/.exec(answer) ?? [];
@@ -81,12 +79,8 @@ export function checkGap(
   assert.equal(not !== undefined, Number(sum) <= Number(n));
   assert.equal(not !== undefined, but === undefined);
   if (not !== undefined) return "small";
-  if (but === SLOPPY) {
-    assert.ok(ofWrite.length < write.options.w || ofRead.length < read.options.r);
-    assert.ok(!isStaleIfStrict(), "the read is stale with strict quorums too");
-    return "sloppy";
-  }
-  assert.equal(but, "the key’s owners had changed");
-  assert.ok(has(run, CHANGES));
-  return "moved";
+  assert.equal(but, SLOPPY);
+  assert.ok(ofWrite.length < write.options.w || ofRead.length < read.options.r);
+  assert.ok(!isStaleIfStrict(), "the read is stale with strict quorums too");
+  return "sloppy";
 }

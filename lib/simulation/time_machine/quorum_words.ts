@@ -57,13 +57,11 @@ export class QuorumWords {
       `and the read counted ${this.counted(read)}.`;
     const [before, after] = [write.startedAt, read.endedAt]
       .map((at) => `${this.timeline.ringAt(at).primariesOfKey(write.key).toSorted()}`);
+    // Without a replay, a change of owners could be the reason as well.
     const isSloppy = [write, read].some((each) => this.neededStandIns(each)) &&
       !(isStaleIfStrict ?? before !== after);
-    let reason: string;
-    if (sum <= n) reason = `is not more than N = ${n}`;
-    else if (isSloppy) reason = `is more than N = ${n}, but ${SLOPPY}`;
-    else if (before !== after) reason = `is more than N = ${n}, but the key’s owners had changed`;
-    else return [facts];
+    if (sum > n && !isSloppy) return [facts];
+    const reason = sum > n ? `is more than N = ${n}, but ${SLOPPY}` : `is not more than N = ${n}`;
     return [facts, `R + W = ${sum} ${reason}, so two quorums need not share an owner.`];
   }
 
