@@ -41,13 +41,16 @@ export function isNewcomer({ scenario }: RunView, at: number, id: string): boole
 
 /** Returns the caption that explains the picture, and says which system's design it shows. */
 function legendOf({ scenario: { config } }: RunView, subject: string, isJoin: boolean): string {
+  const isOff = config.gossipIntervalMs === 0;
   if (isJoin) {
-    return "Arrow: who told whom. A join is sent at once; gossip, as in Amazon’s paper, reaches the rest.";
+    const rest = isOff ? "gossip is off" : "gossip, as in Amazon’s paper, reaches the rest";
+    return `Arrow: who told whom. A join is sent at once; ${rest}.`;
   }
   const arrow = `Arrow: a belief about ${subject}.`;
-  if (config.gossipIntervalMs === 0) return `${arrow} Gossip is off, so only failed calls count.`;
-  return `${arrow} While no new heartbeat is heard, suspicion (phi) fills it. ` +
-    "This follows Cassandra; Amazon went by failed calls alone.";
+  if (isOff) return `${arrow} Gossip is off, so only failed calls count.`;
+  return `${arrow} Dot: gossip. Green node: knows ${subject}’s newest heartbeat. Without news, ` +
+    `suspicion (phi) grows, and ${config.phiThreshold} means down. ` +
+    "Phi is from Cassandra; Amazon went by failed calls alone.";
 }
 
 /** Returns the word in a node's circle, which says what the node knows of the subject. */

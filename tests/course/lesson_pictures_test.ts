@@ -178,6 +178,11 @@ Deno.test("gossip: each belief lies on a line to the suspect, and names the susp
   assert.equal(lines(900).filter((words) => words.includes("n4 is up")).length, 4);
 });
 
+Deno.test("gossip: without gossip, the caption of a join does not credit it", async () => {
+  const at = await played({ ...RUNS.join, config: { ...RUNS.join.config, gossipIntervalMs: 0 } });
+  assert.match(render(h(Gossip, { ...at(300), subject: "n4" })), /at once; gossip is off/);
+});
+
 Deno.test("ranges: a range waits, and is done once the new node holds its keys", async () => {
   const at = await played(RUNS.join);
   const moving = (ms: number) => movesOf(at(ms)).filter(({ to }) => to === "n4");
