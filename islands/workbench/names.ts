@@ -76,13 +76,18 @@ export function withWords(varied: readonly Varied[], question: Question): Varied
   return varied.map((each) => {
     const path = plainPath(each.path);
     const { name, label, shown, spoken } = namingOf(question, path);
-    // After another setting's value, a bare 4/1/3 would read as a second value of that setting.
-    const isBare = path === "quorums" && varied.length === 1;
-    const prefix = isBare ? "" : SYMBOLS.test(path) ? `${name}=` : `${name} = `;
+    const prefix = SYMBOLS.test(path) ? `${name}=` : `${name} = `;
     const values = each.values.map((value) => ({
       alone: shown(value),
-      named: prefix + spoken(value),
+      named: path === "quorums" ? spelledOut(value, each.values) : prefix + spoken(value),
     }));
     return { ...each, words: { label, values } };
   });
+}
+
+/** Spells out a value such as 4/1/3 as "R=1, W=3", and adds N if it differs among `all`. */
+function spelledOut(quorums: Value, all: readonly Value[]): string {
+  const [n, r, w] = `${quorums}`.split("/");
+  const hasOneN = all.every((each) => `${each}`.startsWith(`${n}/`));
+  return `${hasOneN ? "" : `N=${n}, `}R=${r}, W=${w}`;
 }

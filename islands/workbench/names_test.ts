@@ -53,6 +53,13 @@ Deno.test("axes, legends and facets have the controls' words, and files the fiel
   assert.match(csv, /^routing,readRepair,tokensPerNode,.*\nany,false,2,/s);
 });
 
+Deno.test("the answer spells out N, R and W, and leaves out an N that all points share", async () => {
+  const { set, drawn } = await opened({ ...BASE, vary: { quorums: ["3/1/3", "3/3/1"] } });
+  assert.match((await drawn()).answer, /gets from [^(]+\(R=1, W=3\) to [^(]+\(R=3, W=1\)/);
+  await set("or as N/R/W", "2/1/1", "3/3/3");
+  assert.match((await drawn()).answer, /\(N=2, R=1, W=1\) to .* \(N=3, R=3, W=3\)/);
+});
+
 Deno.test("no setting that can be varied is named after its field", async () => {
   const { editor } = await opened(BASE);
   const menu = Object.keys(FAULT_MENU);

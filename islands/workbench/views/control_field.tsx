@@ -1,4 +1,4 @@
-/** Renders one control: its label, its input, the button that stops varying it, and any error message. */
+/** Renders one control: its label, its input, the button that stops varying it, and any error. */
 import type { JSX } from "preact";
 import { useId } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
