@@ -4,8 +4,8 @@ import { useEffect } from "preact/hooks";
 import { ExperimentPicture } from "../components/runs/experiment_picture.tsx";
 import { RunProgress, RunStateMark } from "../components/runs/run_parts.tsx";
 import type { ChapterView, ExperimentCard, RunView } from "../contract/run_api.ts";
-import { ENGINE_WORDS } from "../lib/experiments/experiment.ts";
-import { formatAbout, plural } from "../lib/text/format.ts";
+import type { Engine } from "../lib/experiments/experiment.ts";
+import { formatAbout, listed, plural } from "../lib/text/format.ts";
 import { isOpen } from "./experiments/run_model.ts";
 import { RunsApi } from "./experiments/runs_api.ts";
 
@@ -34,7 +34,7 @@ export default function ExperimentsPage(
     }, REFRESH_MS);
     return () => clearInterval(timer);
   }, [open.length === 0]);
-  const noRuns = keepsRuns ? "Nothing has been run yet." : "They run in your browser.";
+  const noRuns = keepsRuns ? "You have not run any yet." : "They run in your browser.";
   const sections = chapters.map(({ title, experiments }, i) => (
     <section key={title} class="chapter" aria-labelledby={`chapter-${i}`}>
       <h2 id={`chapter-${i}`}>{title}</h2>
@@ -82,11 +82,17 @@ export default function ExperimentsPage(
   );
 }
 
+const WAYS: Readonly<Record<Engine, string>> = {
+  model: "as a model",
+  simulated: "simulated",
+  live: "on real processes",
+};
+
 function Card({ experiment }: { readonly experiment: ExperimentCard }) {
   const { name, question, engines, estimateMs, charts, answer } = experiment;
   // The estimate is that of the first engine.
-  const [first, ...others] = engines.map((engine) => ENGINE_WORDS[engine]);
-  const ways = others.length === 0 ? first : `${first}; also ${others.join(", ")}`;
+  const [first, ...others] = engines.map((engine) => WAYS[engine]);
+  const also = others.length === 0 ? "" : `, and also ${listed(others)}`;
   return (
     <li class="card">
       <h3>
@@ -96,7 +102,8 @@ function Card({ experiment }: { readonly experiment: ExperimentCard }) {
         <ExperimentPicture charts={charts} />
         <p>{answer}</p>
         <p class="small">
-          <code>{name}</code> runs in about {formatAbout(estimateMs)} ({ways})
+          <code>{name}</code> runs {first} in about {formatAbout(estimateMs)}
+          {also}.
         </p>
       </div>
     </li>

@@ -64,11 +64,11 @@ export const DYNAMO_CARDS: Readonly<Record<string, CardDefinition>> = {
   }),
   "shopping-cart": ({ carts }) => ({
     question: "Does a cart survive two shoppers who change it while the network is cut?",
-    measures: [[`Carts with a wrong item afterwards, out of ${carts}`, "wrongCarts", "count"]],
+    measures: [[`Carts with an item lost or back, out of ${carts}`, "wrongCarts", "count"]],
     where: { network: "partitioned" },
     cases: [
       ["Keep only the version written last", { merge: "last write wins" }],
-      ["Keep every item of both versions", { merge: "union" }],
+      ["Keep all items of both, so removed ones return", { merge: "union" }],
       ["Merge both, and track what was removed", { merge: "observed-remove set" }],
     ],
     answer: (last, _both, tracked) =>
