@@ -1,13 +1,15 @@
 /**
  * Draws a request's quorum as a *tally*, such as "1 of 2 saved", on a line from the request's
- * client to its coordinator. It counts the answers as they arrive.
+ * client to its coordinator. It counts the answers as they arrive, and names their nodes.
  */
 import { at, type Layout } from "./layout.ts";
 import { describeQuorum, type Quorum } from "./scene.ts";
 
 /** The radius of the circle on which tallies stand, between the clients and the nodes. */
 const RADIUS = 114;
-const HEIGHT = 48;
+const LINE_HEIGHT = 17;
+/** The longest list of nodes that fits. The page's words about the request name them in any case. */
+const NAMES_MAX = "by n1, n2, n3".length;
 const WORDS = {
   W: { word: "saved", width: 80 },
   R: { word: "answered", width: 88 },
@@ -53,18 +55,37 @@ function offset(from: number, to: number): number {
 }
 
 function Tally({ quorum, layout, turn }: { quorum: Quorum; layout: Layout; turn: number }) {
-  const { kind, coordinator, client, slots, state } = quorum;
-  const { word, width } = WORDS[kind];
+  const { kind, coordinator, client, slots, others, state } = quorum;
+  const { width } = WORDS[kind];
+  const counted = slots.flatMap((slot) => slot?.node ?? []);
+  // An answer may arrive in time and still not count, as from a stand-in that has no copy.
+  const isShort = counted.length < slots.length && others.some(({ isLate }) => !isLate);
+  const names = `by ${counted.join(", ")}`;
+  const hasNames = counted.length > 0 && names.length <= NAMES_MAX;
+  const height = 12 + LINE_HEIGHT * (hasNames ? 3 : 2);
   const { x, y } = at(turn, RADIUS);
+  const top = y - height / 2;
   const from = client === null ? { x, y } : layout.pointOf(client);
   const to = layout.pointOf(coordinator);
   return (
     <g class={`tally is-${state}`} role="img" aria-label={describeQuorum(quorum)}>
       <path d={`M${from.x} ${from.y}L${x} ${y}L${to.x} ${to.y}`} />
-      <rect x={x - width / 2} y={y - HEIGHT / 2} width={width} height={HEIGHT} rx="10" />
+      <rect x={x - width / 2} y={top} width={width} height={height} rx="10" />
       <text>
-        <tspan x={x} y={y - 10}>{`${slots.filter(Boolean).length} of ${slots.length} `}</tspan>
-        <tspan x={x} y={y + 11} class="tally-word">{word}</tspan>
+        <tspan x={x} y={top + 14}>{`${counted.length} of ${slots.length} `}</tspan>
+        <tspan x={x} dy={LINE_HEIGHT + 1} class="tally-word">
+          {`${isShort ? "counted" : WORDS[kind].word} `}
+        </tspan>
+        {hasNames && (
+          <tspan
+            x={x}
+            dy={LINE_HEIGHT}
+            class="tally-names"
+            font-size={counted.length > 2 ? 12 : 16}
+          >
+            {names}
+          </tspan>
+        )}
       </text>
     </g>
   );

@@ -48,7 +48,7 @@ function legendOf({ scenario: { config } }: RunView, subject: string, isJoin: bo
   }
   const arrow = `Arrow: a belief about ${subject}.`;
   if (isOff) return `${arrow} Gossip is off, so only failed calls count.`;
-  return `${arrow} Dot: gossip. Green node: knows ${subject}’s newest heartbeat. Without news, ` +
+  return `${arrow} Green node: has its newest heartbeat. Without news, ` +
     `suspicion (phi) grows, and ${config.phiThreshold} means down. ` +
     "Phi is from Cassandra; Amazon went by failed calls alone.";
 }

@@ -66,6 +66,13 @@ Deno.test("views: a read repair is drawn, and a hint's arrow stays until the nex
   assert.doesNotMatch((await page(`${back}_8300.add.Ann`)).html(), /delivered a hint/);
 });
 
+Deno.test("views: a tally names the nodes that counted, and not those that merely answered", async () => {
+  const { text } = await page(`${OPENING}_2300.split_4300.add.Bob`);
+  assert.match(text(), /2 of 2 +saved +by n3, n4/);
+  const lone = await page(`${OPENING}_2300.crash.n1_2301.crash.n2_2302.crash.n3_4300.read.Bob`);
+  assert.match(lone.text(), /1 of 2 +counted/);
+});
+
 Deno.test("views: an example keeps the old picture and its captions until its run is ready", async () => {
   const { stage, machine, settled, text } = await page(`${OPENING}_2300.crash.n2`);
   stage.showView("gossip");
