@@ -12,6 +12,11 @@ export function formatMs(ms: number): string {
   return formatSeconds(ms);
 }
 
+/** Formats an instant of a run, given in µs. Late instants keep their milliseconds, to differ. */
+export function formatInstant(us: number): string {
+  return us < 1e6 ? formatMs(us / 1_000) : `${Math.round(us / 1_000)} ms`;
+}
+
 /** Formats the time that some work took in seconds, such as "0.4 s" or "75.0 s". */
 export function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;

@@ -166,6 +166,11 @@ testInBrowser("the time machine", ["--no-cluster"], {
     const period = await page.getAttribute(".space-time", "aria-label");
     const [from, to] = period.match(/[\d.]+/g).map((ms) => ms * 1_000);
     assert.ok(from <= startedAt && at <= to, period);
+    await page.waitForFunction(() => {
+      const [log, line] = [".client-log", ".client-log [aria-current=true]"]
+        .map((each) => document.querySelector(each).getBoundingClientRect());
+      return log.top - 1 <= line.top && line.bottom <= log.bottom + 1;
+    });
     await checkPage(page, "time machine, following a request");
 
     await page.click(".client-log [aria-current=true] button");

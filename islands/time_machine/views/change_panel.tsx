@@ -6,7 +6,7 @@ import { useSignal } from "@preact/signals";
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
 import { DurationInput, SelectField } from "../../../components/fields.tsx";
 import { ActButtons } from "../../../components/stage/node_menu.tsx";
-import { formatMs } from "../../../lib/text/format.ts";
+import { formatInstant, formatMs } from "../../../lib/text/format.ts";
 import { timedActs } from "./node_acts.ts";
 import { delayMessage, dropMessage, FAULT_MS } from "../edits.ts";
 import { messageAt } from "../messages.ts";
@@ -171,7 +171,7 @@ export function MessagePanel({ machine, run }: RunProps) {
       </h2>
       <p>{story?.text ?? <span aria-busy="true">Reading</span>}</p>
       <p class="small">
-        Sent at {formatMs(message.sentAt / 1_000)}. {outcome}
+        Sent at {formatInstant(message.sentAt)}. {outcome}
       </p>
       {story !== null && story.causes.length > 0 && (
         <>
@@ -180,7 +180,7 @@ export function MessagePanel({ machine, run }: RunProps) {
             {story.causes.map(({ at, text }, i) => (
               <li key={i}>
                 <QuietButton onClick={() => machine.goTo(at)}>
-                  {formatMs(at / 1_000)}
+                  {formatInstant(at)}
                 </QuietButton>{" "}
                 {text}
               </li>

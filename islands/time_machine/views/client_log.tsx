@@ -2,7 +2,7 @@
 import { useComputed } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
-import { formatMs, plural } from "../../../lib/text/format.ts";
+import { formatInstant, plural } from "../../../lib/text/format.ts";
 import { requestLines } from "../request_lines.ts";
 import type { RunProps } from "../time_machine.ts";
 
@@ -29,7 +29,13 @@ export function ClientLog({ machine, run, linesMax = LINES_MAX, canFollow = fals
   }).value;
   const { lines, earlier } = requestLines(run, lastChange, linesMax);
   const box = useRef<HTMLDivElement>(null);
-  useEffect(() => box.current?.scrollTo(0, box.current.scrollHeight), [lastChange, run]);
+  // The log shows the followed request, or else its end. The page itself must not scroll.
+  useEffect(() => {
+    const log = box.current;
+    if (log === null) return;
+    const line = log.querySelector("[aria-current=true]")?.getBoundingClientRect();
+    log.scrollBy(0, line ? line.bottom - log.getBoundingClientRect().bottom : log.scrollHeight);
+  }, [lastChange, run, followed]);
   return (
     <div
       class="client-log"
@@ -55,7 +61,7 @@ export function ClientLog({ machine, run, linesMax = LINES_MAX, canFollow = fals
                 machine.goTo(at);
               }}
             >
-              {formatMs(at / 1_000)}
+              {formatInstant(at)}
             </QuietButton>
             <span>
               {request} <span class="client-result">{result}</span>

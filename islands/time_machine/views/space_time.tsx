@@ -4,7 +4,7 @@
  */
 import { useEffect, useRef } from "preact/hooks";
 import { chipClass } from "../../../components/stage/chips.tsx";
-import { formatMs } from "../../../lib/text/format.ts";
+import { formatInstant } from "../../../lib/text/format.ts";
 import { type Ink, inkOf } from "./canvas_ink.ts";
 import { drawLabels, type Label } from "./canvas_labels.ts";
 import { isShownWith } from "../followed.ts";
@@ -41,7 +41,7 @@ export function SpaceTime({ machine, run, ...props }: SpaceTimeProps) {
   const spanUs = followed === null ? props.spanUs : followed.to - from;
   const isShown = isShownWith(run, followed);
   const messages = messagesWithin(run.messages, from, from + spanUs, MESSAGES_SHOWN_MAX, isShown);
-  const period = `from ${formatMs(from / 1_000)} to ${formatMs((from + spanUs) / 1_000)}`;
+  const period = `from ${formatInstant(from)} to ${formatInstant(from + spanUs)}`;
   useEffect(() => {
     const element = canvas.current;
     const context = element?.getContext("2d");

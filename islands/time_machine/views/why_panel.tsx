@@ -4,7 +4,7 @@
  */
 import { useEffect, useRef } from "preact/hooks";
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
-import { formatMs } from "../../../lib/text/format.ts";
+import { formatInstant } from "../../../lib/text/format.ts";
 import type { TimeMachine } from "../time_machine.ts";
 
 interface WhyProps {
@@ -37,7 +37,7 @@ export function WhyPanel({ machine, onClose = () => machine.askWhy(null) }: WhyP
               {explanation.sentences.map(({ text, at }, i) => (
                 <p key={i}>
                   {text}{" "}
-                  <QuietButton onClick={() => machine.goTo(at)}>{formatMs(at / 1_000)}</QuietButton>
+                  <QuietButton onClick={() => machine.goTo(at)}>{formatInstant(at)}</QuietButton>
                 </p>
               ))}
             </details>
