@@ -17,8 +17,6 @@ export class Address {
    * value.
    */
   private shown: string | null = null;
-  /** The beat at which the story opens. Back from the free stage leads to the story's end. */
-  private beat = 0;
 
   /**
    * `hasDrawerOpen` is true at `/simulate`, where the drawer is open unless the URL says otherwise,
@@ -26,6 +24,8 @@ export class Address {
    */
   constructor(readonly stage: CartStage, private readonly hasDrawerOpen: boolean) {
     stage.onPlot = () => this.push(this.query);
+    // The story's address stays bare, so the history entry keeps its beat for Back and Reload.
+    stage.onBeat = (beat) => history.replaceState({ beat }, "");
     stage.onView = () => this.replace();
     stage.onChanged = () => void this.pushLink();
   }
@@ -123,9 +123,7 @@ export class Address {
     const given = new URLSearchParams(location.search);
     this.isDrawerOpen.value = (given.get("drawer") ?? `${this.hasDrawerOpen}`) === "true";
     if (!this.hasDrawerOpen && opensStory(location)) {
-      stage.tell(this.beat);
-      this.beat = BEATS.length - 1;
-      return;
+      return stage.tell(history.state?.beat in BEATS ? history.state.beat : 0);
     }
     stage.beat.value = null;
     const id = given.get("example");

@@ -145,6 +145,22 @@ Deno.test("story: quick clicks and going back end at the same picture", async ()
   CLAIMS[7][1](scene());
 });
 
+Deno.test("story: the free stage opens only once the story's whole run is there", async () => {
+  const { stage, machine, settled } = await story(false);
+  for (let i = 0; i < 12; i++) stage.forward();
+  assert.equal(stage.beat.value, BEATS.length - 1);
+  await settled();
+  assert.deepEqual([stage.beat.value, machine.at.value], [null, 14_300_000]);
+});
+
+Deno.test("story: it does not go on without its simulator", async () => {
+  const { stage, machine, html } = await story();
+  machine.refusal.value = "Broken.";
+  stage.forward();
+  assert.equal(stage.beat.value, 0);
+  assert.match(html(), /role="alert">Broken. Reload the page.*class="story-next[^>]* disabled/);
+});
+
 Deno.test("story: only an address without settings, acts, a view or a run opens it", () => {
   const opens = (address) => opensStory(new URL(address, "http://localhost"));
   assert.deepEqual(["/", "/?", "/#content", "/?utm_source=x"].filter((each) => !opens(each)), []);

@@ -57,8 +57,10 @@ export class CartStage {
   readonly previous = signal<{ readonly run: RunView; readonly knobs: Knobs } | null>(null);
   /** A message that says why the last action was refused, or null. */
   readonly notice = signal<string | null>(null);
-  /** True once the story has handed its run over, so that the free stage must take the focus. */
+  /** True once the story has handed its run over, so that each change of page moves the focus. */
   isAfterStory = false;
+  /** Is called whenever the story shows a beat. */
+  onBeat: ((beat: number) => void) | null = null;
   /** Is called whenever the user has changed the plot, by a knob or an action. */
   onPlot: ((plot: Plot) => void) | null = null;
   /**
@@ -109,20 +111,25 @@ export class CartStage {
     this.view.value = FIRST_VIEW;
     this.previous.value = null;
     this.open(plot, isNext ? lastActAt(plot) : settledAtOf(plot));
+    this.onBeat?.(beat);
   }
 
   /** Plays the story's next beat. After the last one, it hands the run over to the free stage. */
   forward(): boolean {
     const beat = this.beat.value;
-    if (beat === null) return false;
+    if (beat === null || this.machine.refusal.value !== null) return false;
     if (beat + 1 < BEATS.length) this.tell(beat + 1);
-    else {
-      this.isAfterStory = true;
-      this.beat.value = null;
-      this.whenReady((run) => this.setPace(run));
-      this.onPlot?.(this.plot.value);
-    }
+    else this.whenReady((run) => this.handOver(run));
     return true;
+  }
+
+  /** Opens the free stage, unless the visitor has left the last beat while its run was computed. */
+  private handOver(run: RunView): void {
+    if (this.beat.value !== BEATS.length - 1) return;
+    this.isAfterStory = true;
+    this.beat.value = null;
+    this.setPace(run);
+    this.onPlot?.(this.plot.value);
   }
 
   /** Returns to the story's previous beat, if there is one. */

@@ -41,6 +41,14 @@ export function CartView(
     // until then.
     requestAnimationFrame(() => (asker.current as HTMLElement | null)?.focus());
   };
+  // A double click on the story's last button must not press the control that takes its place.
+  const isClickedThrough = useRef(stage.isAfterStory);
+  const ignoreRepeat = (event: MouseEvent) => {
+    isClickedThrough.current &&= event.detail > 1;
+    if (!isClickedThrough.current) return;
+    event.preventDefault();
+    event.stopPropagation();
+  };
   const isChanged = queryOf(stage.plot.value) !== queryOf(FIRST_PLOT);
   const isComputingExample = machine.progress.value !== null &&
     queryOf(stage.plot.value) === queryOf(readPlot(VIEWS[view].plot));
@@ -48,6 +56,7 @@ export function CartView(
   return (
     <div
       class={`cart is-${view} ${isOpen ? "is-open" : ""} ${isExplaining ? "is-explaining" : ""}`}
+      onClickCapture={ignoreRepeat}
     >
       <Head stage={stage} />
       <button

@@ -24,6 +24,10 @@ export function StoryView(
   // The server's button is disabled, so that a click is not lost while the script loads.
   const isHydrated = useSignal(false);
   useEffect(() => void (isHydrated.value = stage !== null), []);
+  // The browser's Back from the free stage has removed the element that had the focus.
+  useEffect(() => {
+    if (stage?.isAfterStory) next.current?.focus();
+  }, [isHydrated.value]);
   usePresenterKeys(stage);
   const back = () => {
     stage?.back();
@@ -31,7 +35,7 @@ export function StoryView(
     if (beat === 1) next.current?.focus();
   };
   const refusal = stage?.machine.refusal.value ?? null;
-  const isComputing = beat > 0 && stage?.machine.progress.value !== null;
+  const isBehind = beat > 0 && (stage?.machine.progress.value !== null || refusal !== null);
   return (
     <div class="story">
       <header>
@@ -46,12 +50,14 @@ export function StoryView(
           <p class="story-sentence">{BEATS[beat]?.sentence}</p>
           <p>{BEATS[beat]?.note}</p>
         </div>
-        {refusal !== null && <p class="problem" role="alert">{refusal}</p>}
+        {refusal !== null && (
+          <p class="problem" role="alert">{refusal.replace(/\.?$/, ".")} Reload the page.</p>
+        )}
         <button
           type="button"
           class="story-next js-only"
           ref={next}
-          disabled={!isHydrated.value}
+          disabled={!isHydrated.value || refusal !== null}
           onClick={() => stage?.forward()}
         >
           {BEATS[beat + 1]?.button ?? "Take the controls"}
@@ -59,7 +65,7 @@ export function StoryView(
         <p class="story-ways small js-only">
           {beat > 0 && <span>Step {beat} of {BEATS.length - 1}</span>}
           {beat > 0 && <QuietButton onClick={back}>Back</QuietButton>}
-          <a href={`?view=${FIRST_VIEW}`}>Skip the story</a>
+          {beat < BEATS.length - 1 && <a href={`?view=${FIRST_VIEW}`}>Skip the story</a>}
         </p>
         <NeedsScripts />
         <div class="no-js-only">
@@ -67,7 +73,7 @@ export function StoryView(
         </div>
         <div class="js-only">{cluster !== null && <StartFailure {...cluster} />}</div>
       </div>
-      <figure class={isComputing ? "is-computing" : ""}>
+      <figure class={isBehind ? "is-behind" : ""}>
         <Picture stage={stage} beat={beat} />
       </figure>
     </div>

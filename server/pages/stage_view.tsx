@@ -1,6 +1,7 @@
 /** The page with the simulated cluster (the stage), for both routes that respond with it. */
 import SimulatePage, { type SimulatePageProps } from "../../islands/simulate.tsx";
 import { opensStory } from "../../islands/stage/beats.ts";
+import { realClusterOf } from "../../islands/stage/ways_on.tsx";
 import type { RouteContext } from "../define.ts";
 import type { PageResponse } from "../fresh/fresh.ts";
 import { islandPage } from "./island_page.ts";
@@ -12,12 +13,7 @@ export async function stageView(
   const { scriptOf } = await state.assets;
   const real = state.clusters.list().map(({ live }) => live.summary())
     .find((each) => each.state !== "ending");
-  // Offer no node of an attached cluster: the page's example put would overwrite a key of its
-  // users.
-  const node = real?.isAttached ? undefined : real?.nodes.find((each) => each.state === "running");
-  const cluster = real === undefined
-    ? null
-    : { id: real.id, url: node?.url ?? null, failure: real.failure };
+  const cluster = real === undefined ? null : realClusterOf(real);
   const isStory = !isDrawerOpen && opensStory(url);
   const props = { script: scriptOf("timeline_worker"), isDrawerOpen, isStory, cluster };
   return islandPage(state, "simulate", "Explore", props);

@@ -34,6 +34,19 @@ browserTest(
       assert.equal(new Set(fills).size, 5);
       assert.equal(await page.locator(".nodes .state-running").count(), 5);
 
+      // A front page that was served before the nodes had addresses still gets its curl line.
+      const front = await open("/glossary");
+      await front.route(/view=quorums/, async (route) => {
+        const response = await route.fetch();
+        const served = await response.text();
+        const body = served.replace(/"url":"http[^"]+"/, '"url":null');
+        assert.notEqual(body, served);
+        await route.fulfill({ response, body });
+      });
+      await front.goto(new URL("/?view=quorums", page.url()).href);
+      await front.waitForSelector(".cart-people:has(.shopper) .curl");
+      await front.close();
+
       await put(page, "greeting", "hello");
       const list = await page.locator("#key-place li.primary").allInnerTexts();
       assert.equal(list.length, 3);

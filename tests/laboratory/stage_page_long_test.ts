@@ -60,15 +60,34 @@ testInBrowser("the stage", ["--no-cluster"], {
     assert.equal(new URL(page.url()).search, "");
     await page.keyboard.press("PageDown");
     await page.waitForSelector("h1:focus");
+    const drawer = button(page, "Show all settings and the debugger");
+    await drawer.dispatchEvent("click", { detail: 2 });
+    assert.doesNotMatch(page.url(), /drawer/, "the rest of a double click is ignored");
     await page.waitForSelector(node("n2, up, owner, holds milk, bread, eggs, tea, rice"));
     assert.equal(await page.locator(".ways-on a").count(), 2);
     await knob(page, "W").waitFor();
     await page.goBack();
     await tells(page, BEATS.length - 1);
+    await page.locator(".story-next:focus").press("PageUp");
+    await tells(page, BEATS.length - 2);
     await page.click("text=Skip the story");
     await button(page, "Split the network").waitFor();
     await page.reload();
     await button(page, "Split the network").waitFor();
+    await page.goBack();
+    await tells(page, BEATS.length - 2);
+  },
+
+  "while the simulator is loading, the story's picture pales, also with reduced motion": async (
+    { open },
+  ) => {
+    const page = await open("/glossary", STILL);
+    await page.context().route(/timeline_worker/, () => {});
+    await page.goto(new URL("/", page.url()).href);
+    await button(page, "Add milk").click();
+    await page.waitForFunction(() =>
+      getComputedStyle(document.querySelector(".story > figure")).opacity < 0.5
+    );
   },
 
   "on a phone, the story's ring and button share one screen": async ({ open }) => {
@@ -93,6 +112,14 @@ testInBrowser("the stage", ["--no-cluster"], {
       assert.deepEqual(await overlapsIn(page), [], `beat ${i + 1}`);
     }
     await checkPage(page, "the story on a phone");
+    for (const [width, height] of [[667, 375], [844, 390], [768, 1024]]) {
+      await page.setViewportSize({ width, height });
+      const [next, ring] = await Promise.all(
+        [".story-next", ".stage-ring"].map((each) => page.locator(each).boundingBox()),
+      );
+      for (const box of [next, ring]) assert.ok(box.y + box.height <= height, `${width} px`);
+      assert.ok(ring.width > 0.45 * Math.min(width, height), `${width} px: ${ring.width}`);
+    }
   },
 
   "a first write plays by itself on a plain page, and three clicks give a stale read": async (
