@@ -49,8 +49,8 @@ export default function ExperimentsPage(
         <h1>Experiments</h1>
         <p>
           Dynamo keeps copies of each key on several machines, its nodes. A read or a write waits
-          for some of these copies. Each answer below comes from a recorded run: open its question
-          to change the settings and run it yourself.
+          for some of these copies. Each answer below comes from one recorded run, so chance plays a
+          part in its figures. Open its question to change the settings and run it yourself.
         </p>
       </header>
       <section class="callout" aria-labelledby="workbench-title">

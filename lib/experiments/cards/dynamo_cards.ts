@@ -10,8 +10,8 @@ export const DYNAMO_CARDS: Readonly<Record<string, CardDefinition>> = {
     cases: [
       ["2 random ranges of keys for each node", { strategy: "random-tokens", T: 2 }],
       ["32 random ranges for each node", { strategy: "random-tokens", T: 32 }],
-      ["32 equal ranges, given out at random", { strategy: "equal-partitions", T: 32 }],
-      ["32 equal ranges, dealt out in turn", { strategy: "equal-partitions-dealt", T: 32 }],
+      ["32 equal ranges each, given out at random", { strategy: "equal-partitions", T: 32 }],
+      ["32 equal ranges each, dealt out in turn", { strategy: "equal-partitions-dealt", T: 32 }],
     ],
     answer: (_few, random, _equal, dealt) =>
       `The average node has ${random} of the busiest node’s load with 32 random ranges each, and ${dealt} with equal ranges dealt out in turn.`,
@@ -71,8 +71,8 @@ export const DYNAMO_CARDS: Readonly<Record<string, CardDefinition>> = {
       ["Keep all items of both, so removed ones return", { merge: "union" }],
       ["Merge both, and track what was removed", { merge: "observed-remove set" }],
     ],
-    answer: (last, _both, tracked) =>
-      `Of ${carts} carts, ${last} end up wrong if only the last version is kept, and ${tracked} if a merge tracks what was removed.`,
+    answer: (last, both, tracked) =>
+      `Of ${carts} carts, ${last} end up wrong if only the last version is kept, ${both} if all items are kept, and ${tracked} if a merge tracks what was removed.`,
   }),
   "availability": ({ nodes }) => ({
     question: "Can you still write when many nodes are down?",
@@ -129,8 +129,12 @@ export const DYNAMO_CARDS: Readonly<Record<string, CardDefinition>> = {
     };
   },
   "gossip-convergence": () => ({
-    question: "How fast does news spread if each node tells one random peer per round?",
-    measures: [["Time until all nodes know", "rounds", "rounds"]],
+    question: "How fast does news spread if each node swaps news with a random peer?",
+    measures: [[
+      "Time until all know, if each node asks once per round, at a moment of its own",
+      "rounds",
+      "rounds",
+    ]],
     cases: casesOf("nodes", [10, 100, 1_000], (nodes) => `${formatCount(nodes)} nodes`),
     answer: (few, _more, most) =>
       `From 10 nodes to 1,000, the time until all know ${change(few, most)}.`,
@@ -193,18 +197,19 @@ export const DYNAMO_CARDS: Readonly<Record<string, CardDefinition>> = {
         change(stale, fresh)
       }, and the time for 99% of the requests ${change(fast, slow)}.`,
   }),
+  // The latencies of this experiment differ widely from seed to seed, and this share does not.
   "routing": () => ({
-    question: "Which copy should a client ask when one node is slow?",
-    measures: [["99% of the reads finish within", "getP99", "ms"]],
+    question: "Can a client steer clear of a slow node?",
+    measures: [["Writes that the slow node has to coordinate", "putsAtSlowNode", "percent"]],
     where: { situation: "slow-node", chooser: "client", readFanout: "all" },
     cases: [
-      ["Always the key’s first node", { coordinator: "first" }],
-      ["The least loaded one", { coordinator: "least-loaded" }],
-      ["A random one", { coordinator: "random" }],
-      ["The one that has been fastest", { coordinator: "fastest" }],
+      ["The client asks the key’s first node", { coordinator: "first" }],
+      ["It asks the node that has been fastest", { coordinator: "fastest" }],
     ],
-    answer: (first, _idle, _random, fastest) =>
-      `99% of the reads finish within ${fastest} if the client asks the fastest node, and within ${first} if it always asks the first.`,
+    answer: (first, fastest) =>
+      `When the client asks the node that has been fastest, the slow node’s share of the writes ${
+        change(first, fastest)
+      }.`,
   }),
   "session-anomalies": () => ({
     question: "Can you miss your own write when you read it back?",
@@ -228,13 +233,18 @@ export const DYNAMO_CARDS: Readonly<Record<string, CardDefinition>> = {
     cases: [
       ["Copies are placed anywhere", { situation: "sudden", placement: "zones unknown" }],
       ["One copy in each centre", { situation: "sudden", placement: "by zone" }],
-      ["The same, but the centre was cut off first and kept taking writes", {
+      ["The same, but it was cut off first, and its nodes stood in for the others", {
         situation: "cut-off",
         placement: "by zone",
       }],
+      ["It was cut off first, and no node may stand in", {
+        situation: "cut-off",
+        placement: "by zone",
+        quorumKind: "strict",
+      }],
     ],
     answer: (anywhere, spread, cutOff) =>
-      `${anywhere} writes are lost if copies are placed anywhere, ${spread} with a copy in each centre, and ${cutOff} if the centre had been cut off and kept taking writes.`,
+      `${anywhere} writes are lost if copies are placed anywhere, ${spread} with a copy in each centre, and ${cutOff} if the centre was cut off and took writes with stand-ins.`,
   }),
   "elasticity": ({ dayMs }) => ({
     question: "What do you save by adding and removing nodes as the load changes?",

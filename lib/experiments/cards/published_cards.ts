@@ -42,15 +42,19 @@ export const PUBLISHED_CARDS: Readonly<Record<string, CardDefinition>> = {
       answer: (even, _some, few) => `When ${hot}, the mean time of a read ${change(even, few)}.`,
     };
   },
-  "failure-rate": ({ nodes }) => ({
+  "failure-rate": ({ nodes, downMs }) => ({
     question: "Do writes get through while nodes keep crashing?",
-    measures: [[`Writes confirmed at the first try, on ${nodes} nodes`, "acknowledged", "share"]],
+    measures: [[
+      `Writes confirmed at the first try, on ${nodes} nodes that restart after ${downMs} ms`,
+      "acknowledged",
+      "share",
+    ]],
     cases: casesOf("rate", [0, 5, 20, 50], (rate) => `${rate} crashes a second`),
     answer: (none, _few, _more, most) =>
       `With 50 crashes a second, the share of confirmed writes ${change(none, most)}.`,
   }),
   "failing-nodes": ({ nodes, n, w }) => ({
-    question: "Do writes slow down when nodes are down?",
+    question: "Do writes slow down when nodes are down, and others stand in?",
     measures: [[`Mean time of a write that waits for ${w} of ${n} copies`, "mean", "ms"]],
     where: { operation: "put" },
     cases: casesOf("failed", [0, 2, 4, 5], (down) => `${down} of ${nodes} nodes down`),
@@ -61,7 +65,11 @@ export const PUBLISHED_CARDS: Readonly<Record<string, CardDefinition>> = {
   }),
   "delta-p": () => ({
     question: "How soon after a write do reads see it?",
-    measures: [["Reads that see a write, if both wait for 1 of 4 copies", "latest", "percent"]],
+    measures: [[
+      "Reads that see a write, if both wait for 1 of 4 copies, and a message takes about 50 ms",
+      "latest",
+      "percent",
+    ]],
     where: { latency: "normal(50,25)", quorums: "4/1/1" },
     cases: casesOf("t", [0, 30, 60, 100], (ms) => `${ms} ms after the write is confirmed`),
     answer: (atOnce, _soon, _later, last) =>
