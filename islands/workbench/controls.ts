@@ -150,7 +150,7 @@ const DRAWER: Groups = {
   ...Object.groupBy(
     CONFIG_SETTINGS.map(({ name, label, unit, about, input, group }) => ({
       path: `config.${name}`,
-      label: unit === undefined ? label : `${label}, ${unit}`,
+      label: unit === undefined || label.endsWith(unit) ? label : `${label}, ${unit}`,
       about,
       group,
       ...["pr", "pw"].includes(name) && { suggestions: [0, 1] },

@@ -27,7 +27,10 @@ export const SYMBOLS = /^(quorums|config\.[nrw])$/;
 
 export function controlNaming(path: string, control: Control | undefined): Naming {
   const label = LABELS.get(path) ?? control?.label ?? path;
-  const [name = path, unit = ""] = label.replace(", 0–1", "").split(/,( ms| bytes(?:\/s)?)$/);
+  // A label may end in a number in brackets, which tells two faults apart.
+  const [start = path, unit = "", end = ""] = label.replace(", 0–1", "")
+    .split(/,( ms| bytes(?:\/s)?)(?= \(|$)/);
+  const name = start + end;
   const shown = (value: Value): string | number => {
     if (path === DELAY_PATH) return describeDelay(value);
     if (value === control?.emptyValue) return `${control.emptyLabel}`;

@@ -72,7 +72,11 @@ Deno.test("no setting that can be varied is named after its field", async () => 
     const question = { ...editor.flat.value, vary: { [path]: values } };
     const [{ words }] = withWords([{ path, values }], question);
     const names = [headingOf(question), words.label, ...words.values.map(({ named }) => named)];
-    assert.doesNotMatch(names.join(" "), /[a-z][A-Z]|\w\.[a-z]|\[|true|false|undefined/, path);
+    assert.doesNotMatch(
+      names.join(" "),
+      /[a-z][A-Z]|\w\.[a-z]|\[|true|false|undefined|bytes, bytes|, ms \(2\) =/,
+      path,
+    );
   }
 });
 

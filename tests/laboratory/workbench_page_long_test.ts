@@ -52,6 +52,11 @@ testInBrowser("the workbench", ["--no-cluster"], {
     );
     await checkLightAndDark(page, "the first screen");
 
+    // A key opens the menu. It must not choose an entry that the user has not seen.
+    await field(page, "Vary").press("ArrowDown");
+    assert.equal(await field(page, "Nodes").inputValue(), "8");
+    await page.waitForSelector("#vary:open");
+    await page.keyboard.press("Escape");
     await field(page, "Vary").selectOption("Nodes");
     assert.equal(await field(page, "Nodes").inputValue(), "4, 8, 16");
     await field(page, "fix Nodes").click();

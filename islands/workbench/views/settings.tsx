@@ -5,10 +5,13 @@
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
+import { VARIED_MAX } from "../../../lib/experiments/questions/varied.ts";
 import { type Control, type Groups, shownValues } from "../control.ts";
 import type { Editor } from "../editor.ts";
 import { FAULT_MENU, type FaultName } from "../fault_menu.ts";
 import { hasOriginalSetup, ORIGINAL_ABOUT } from "../opening.ts";
+import { variedOf } from "../question.ts";
+import { ActionMenu } from "./action_menu.tsx";
 import { ControlField } from "./control_field.tsx";
 
 interface Props {
@@ -55,20 +58,20 @@ function VaryMenu({ editor }: Props): JSX.Element {
   ];
   const mayVary = (control: Control): boolean =>
     !control.isFixed && shownValues(editor.flat.value, control).length <= 1;
+  const isFull = variedOf(editor.flat.value).length >= VARIED_MAX;
   return (
     <div class="control control-wide bench-vary">
       <label for="vary">Vary</label>
-      <select
+      <ActionMenu
         id="vary"
         aria-describedby="vary-note"
-        disabled={editor.isJsonInvalid.value}
-        onChange={({ currentTarget: menu }) => {
-          const control = editor.allControls.find(({ label }) => label === menu.value);
+        prompt="a setting…"
+        disabled={editor.isJsonInvalid.value || isFull}
+        onChoose={(chosen) => {
+          const control = editor.allControls.find(({ label }) => label === chosen);
           if (control !== undefined) void editor.vary(control);
-          menu.value = "";
         }}
       >
-        <option value="" hidden>a setting…</option>
         {groups.filter(([, controls]) => controls.some(mayVary)).map(([title, controls]) => (
           <optgroup key={title} label={title}>
             {controls.filter(mayVary).map(({ label }) => (
@@ -76,8 +79,12 @@ function VaryMenu({ editor }: Props): JSX.Element {
             ))}
           </optgroup>
         ))}
-      </select>
-      <p class="control-note" id="vary-note">Or type several values below, such as 4, 8, 16.</p>
+      </ActionMenu>
+      <p class="control-note" id="vary-note">
+        {isFull
+          ? `At most ${VARIED_MAX} settings can vary. Press “fix” beside one of them.`
+          : "Or type several values below, such as 4, 8, 16."}
+      </p>
     </div>
   );
 }
@@ -118,16 +125,13 @@ function Faults({ editor }: Props): JSX.Element {
           ))}
         </fieldset>
       ))}
-      <select
+      <ActionMenu
         aria-label="Add a fault"
-        onChange={({ currentTarget: menu }) => {
-          void editor.addFault(menu.value as FaultName);
-          menu.value = "";
-        }}
+        prompt="Add a fault…"
+        onChoose={(name) => void editor.addFault(name as FaultName)}
       >
-        <option value="" hidden>Add a fault…</option>
         {Object.keys(FAULT_MENU).map((name) => <option key={name} value={name}>{name}</option>)}
-      </select>
+      </ActionMenu>
     </fieldset>
   );
 }

@@ -104,11 +104,8 @@ export function answerSentence(definition: Definition, measured: Measured): stri
       const digits = Number(short) >= 1_000 ? formatCount(Number(short)) : short;
       return `${digits}${unit}${hasTooFew(row, figure) ? "†" : ""}`;
     };
-    const placed = (row: Row): string => {
-      const ties = rows.filter((each) => each[figure] === row[figure]).length - 1;
-      const more = ties > 0 ? `, and ${ties} more` : "";
-      return `${valueOf(row)} (${placeOf(row, varied)}${more})`;
-    };
+    const placed = (row: Row): string =>
+      `${valueOf(row)} (${placeWithTies(row, rows, figure, varied)})`;
     if (varied.length === 0) return valueOf(low);
     if (rows.length === 1) return placed(low);
     if (low[figure] === high[figure] || valueOf(low) === valueOf(high)) {
@@ -132,6 +129,23 @@ export function answerSentence(definition: Definition, measured: Measured): stri
     exposureSentence(measured.series.all?.length ?? 0, measured.series.exposure);
   const found = `${title}: ${ranges.join("; ") || "no point has a value"}.`;
   return exposure ? `${found} ${exposure}` : found;
+}
+
+/**
+ * Names the point of `row`, and counts the other rows with the same figure. If all points that
+ * share some settings have that figure, it names only those settings, because the rest do not matter.
+ */
+function placeWithTies(
+  row: Row,
+  rows: readonly Row[],
+  figure: Figure,
+  varied: Definition["varied"],
+): string {
+  const ties = rows.filter((each) => each[figure] === row[figure]);
+  const shared = varied.filter(({ column }) => ties.every((each) => each[column] === row[column]));
+  const alike = rows.filter((each) => shared.every(({ column }) => each[column] === row[column]));
+  if (alike.length === ties.length) return placeOf(row, shared);
+  return placeOf(row, varied) + (ties.length > 1 ? `, and ${ties.length - 1} more` : "");
 }
 
 /** Returns the text that follows a figure's number in a sentence, from the label of its axis. */

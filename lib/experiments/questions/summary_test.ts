@@ -81,3 +81,21 @@ Deno.test("beside the figure of one operation, that of all operations is named t
     "Operations served: for gets 80%; in all 90%.",
   );
 });
+
+Deno.test("the answer leaves out a setting whose values all give the same figure", () => {
+  const vary = { "config.r": [1, 2], "config.tokensPerNode": [2, 4, 8] };
+  const definition = readDefinition({ question: "?", vary, plots: [{ y: "mean" }] });
+  const answer = (...means) => {
+    const rows = definition.points.map((at, i) => ({ ...at, operation: "get", mean: means[i] }));
+    return answerSentence(definition, { rows, series: {} });
+  };
+  assert.match(answer(5, 5, 5, 9, 9, 9), /from 5 ms \(R=1\) to 9 ms \(R=2\)\.$/);
+  assert.match(answer(5, 5, 6, 9, 9, 9), /from 5 ms \(R=1, tokensPerNode=2, and 1 more\)/);
+});
+
+Deno.test("long numbers on an x axis leave room for each other", async () => {
+  const vary = { durationMs: [3_600_000, 14_400_000] };
+  const result = await ask({ workload: { operations: 5 }, vary, plots: [{ y: "mean" }] });
+  const ticks = plotSvg(result.plots[0], result, undefined, 420).match(/>[\d,]{9,}</g);
+  assert.deepEqual(ticks, [">5,000,000<", ">10,000,000<"]);
+});

@@ -6,7 +6,7 @@ import { type Fields, ScenarioError } from "../../config/fields.ts";
 import type { ValueWords } from "../plot_spec.ts";
 import { isFigure } from "../figures/figures.ts";
 
-const VARIED_MAX = 4;
+export const VARIED_MAX = 4;
 const VALUES_MAX = 100;
 const POINTS_MAX = 500;
 
@@ -52,7 +52,7 @@ export function stepsOf(path: string): string[] {
 export function readVaried(fields: Fields, ownFields: readonly string[]): Varied[] {
   const paths = fields.names();
   if (paths.length > VARIED_MAX) {
-    throw new ScenarioError("vary", `at most ${VARIED_MAX} fields`, paths);
+    throw new ScenarioError("vary", `at most ${VARIED_MAX} fields`, paths.length);
   }
   const varied = paths.map((path): Varied => {
     const values = fields.raw(path);

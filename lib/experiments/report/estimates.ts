@@ -38,19 +38,21 @@ function intervalOf(row: Row, column: string): readonly [low: number, high: numb
  * Returns the number of decimals that a figure deserves, which is -1 for whole tens.
  *
  * The last digit is the first one that the nearer end of the interval puts in doubt, as in 18.3
- * (17.9 to 18.6), but there are at least two digits. Without an interval there are three, and all
- * digits of a whole number. A figure just below 100 keeps enough digits to differ from 100, because
- * it may be a percentage.
+ * (17.9 to 18.6), but there are at least two digits, and a number below 1,000 keeps its units.
+ * Without an interval there are three, and all digits of a whole number. A figure just below 100
+ * keeps enough digits to differ from 100 if it may be a percentage.
  */
 function decimalsOf(value: number, interval: readonly number[] | null): number {
   // Rounding removes the error of a subtraction, as in 100 - 99.9.
   const firstDigitOf = (size: number): number => -Math.floor(Math.log10(rounded(size, 8)));
   const margins = interval?.map((end) => Math.abs(end - value)).filter((each) => each > 0) ?? [];
   const first = value === 0 ? -Infinity : firstDigitOf(Math.abs(value));
+  const fewest = first === -2 ? 0 : first + 1;
   const decimals = margins.length > 0
-    ? Math.max(first + 1, firstDigitOf(Math.min(...margins)))
+    ? Math.max(fewest, firstDigitOf(Math.min(...margins)))
     : Math.max(first + 2, 0);
-  return value > 90 && value < 100 ? Math.max(decimals, firstDigitOf(100 - value)) : decimals;
+  const mayBeAlmostAll = value > 90 && value < 100 && (interval?.[1] ?? 0) <= 100;
+  return mayBeAlmostAll ? Math.max(decimals, firstDigitOf(100 - value)) : decimals;
 }
 
 function withDecimals(value: number, decimals: number): string {

@@ -103,6 +103,9 @@ export function plotSvg(
     : formatCount(xs.reduce((most: number, x) => Math.max(most, Number(x)), 0)).length;
   const marginRight = Math.max(24, 2 + TICK_CHARACTER * lastDigits / 2);
   const room = (width - marginLeft - marginRight) / across;
+  // Ticks fall on round numbers, so they may stand up to 1.6 times closer than was asked for.
+  const tickRoom = 1.6 * TICK_CHARACTER * (lastDigits + 1);
+  const tickCount = Math.min(Math.round(width / across / 100), Math.round(room / tickRoom));
   const isTilted = nameWidth * categories.length > room;
   const tiltHeight = isTilted ? Math.round(0.6 * nameWidth) : 0;
   // Several lines of facets are tall enough to share the cost of tilted names.
@@ -134,7 +137,7 @@ export function plotSvg(
         }
         : {
           ...numeric(spec.xScale === "log"),
-          ticks: Math.round(width / across / 100),
+          ticks: Math.max(2, tickCount),
           ...spec.estimates &&
             {
               nice: false,
