@@ -33,9 +33,14 @@ function serve(initialConfig, store, { id, url }) {
   const rest = createRest(service, { host: HOST, secret: RIGHT, onError: reportError });
   const abort = new AbortController();
   const port = Number(new URL(url).port);
+  let delay = null;
   const server = Deno.serve(
     { hostname: HOST, port, signal: abort.signal, onListen() {} },
-    rest.fetch,
+    async (request, info) => {
+      const answer = rest.fetch(request, info);
+      await delay?.();
+      return answer;
+    },
   );
   const send = (path, init) => rest.fetch(new Request(url + path, init));
   return {
@@ -47,6 +52,14 @@ function serve(initialConfig, store, { id, url }) {
       const response = await send(`/kv/${path}`, { method: "PUT", body: "v" });
       return { ...await response.json(), status: response.status };
     },
+    /** Holds back the answer to the next request. Resolves at its arrival with a way to send it. */
+    holdNextAnswer: () =>
+      new Promise((onArrival) => {
+        delay = () => {
+          delay = null;
+          return new Promise((release) => onArrival(release));
+        };
+      }),
     useSecrets(secret, secondSecret = null) {
       rest.accept({ secret, secondSecret });
       service.useCredentials(secret, undefined);
@@ -148,6 +161,22 @@ Deno.test("a node with the wrong secret stores no write, and the client takes it
     n3.useSecrets(RIGHT);
     await n1.untilTaking(3);
     deepEqual([(await n3.put("k")).status, (await n1.put("k?w=3")).status], [200, 200]);
+  }));
+
+Deno.test("a refusal of the old secret does not count if it arrives after the new one is in use", () =>
+  withNodes({}, async ([n1, , n3]) => {
+    const held = n1.holdNextAnswer();
+    n3.useSecrets(WRONG);
+    const probe = { method: "gossip.states", states: [] };
+    const call = () =>
+      new Promise((resolve) => n3.service.peers.call("n1", probe, 20_000, resolve));
+    const withOld = call();
+    const release = await held;
+    n3.useSecrets(RIGHT);
+    equal((await call()).kind, "reply");
+    release();
+    equal((await withOld).kind, "failed");
+    equal(n3.service.contacts.refusals.of("n1"), undefined);
   }));
 
 Deno.test("a node that is turned away refuses as a non-owner, and passes a forwarded write back", () =>

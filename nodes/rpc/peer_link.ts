@@ -85,6 +85,8 @@ export class PeerLink {
   private sweeper: ReturnType<typeof setTimeout> | undefined;
   private pause: ReturnType<typeof setTimeout> | undefined;
   private isClosed = false;
+  /** How often the credentials have changed. */
+  private renewals = 0;
   /** Counters for `/metrics`: calls sent, batches written (`pieces`), and sessions opened. */
   readonly counters = { calls: 0, pieces: 0, sessions: 0 };
 
@@ -113,8 +115,12 @@ export class PeerLink {
     return `calls with ${this.characters} characters wait for the peer, and ${CHARACTERS_MAX} may`;
   }
 
-  /** Switches to a new session for further calls. Calls already sent still get their answers. */
+  /**
+   * Switches to a new session for further calls, because the credentials have changed. Calls
+   * already sent still get their answers.
+   */
   renew(): void {
+    this.renewals++;
     this.attempts.end();
     const { session } = this;
     if (session === null) return this.flushSoon();
@@ -181,6 +187,7 @@ export class PeerLink {
 
   private newSession(): RpcSession {
     this.counters.sessions++;
+    const { renewals } = this;
     const session: RpcSession = new RpcSession(this.options, {
       onWritable: () => {
         if (this.attempts.has(session)) {
@@ -191,7 +198,9 @@ export class PeerLink {
       },
       onMessage: (message) => this.onMessage(session, message),
       onClosing: () => this.leave(session),
-      onEnd: (reason, undelivered) => {
+      onEnd: (cause, undelivered) => {
+        // A late refusal of the old credentials must not pass for a refusal of the new ones.
+        const reason = renewals === this.renewals ? cause : "the connection was replaced";
         const wasAttempt = this.attempts.has(session);
         const wasCurrent = session === this.session;
         this.leave(session);
