@@ -57,7 +57,9 @@ testInBrowser("the workbench", ["--no-cluster"], {
     assert.equal(await field(page, "Nodes").inputValue(), "8");
     await page.waitForSelector("#vary:open");
     await page.keyboard.press("Escape");
-    await field(page, "Vary").selectOption("Nodes");
+    await field(page, "Vary").pressSequentially("Nodes");
+    assert.equal(await field(page, "Nodes").inputValue(), "8");
+    await page.keyboard.press("Enter");
     assert.equal(await field(page, "Nodes").inputValue(), "4, 8, 16");
     await field(page, "fix Nodes").click();
     await field(page, "Nodes").and(page.locator(":focus")).waitFor();

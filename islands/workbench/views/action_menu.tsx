@@ -1,5 +1,6 @@
 /** A menu whose entries are actions: it keeps no value, and shows its prompt again at once. */
 import type { ComponentChildren, JSX, TargetedKeyboardEvent } from "preact";
+import { useRef } from "preact/hooks";
 
 interface ActionMenuProps {
   readonly id?: string;
@@ -11,25 +12,48 @@ interface ActionMenuProps {
   readonly onChoose: (value: string) => void;
 }
 
-/** Matches the keys with which a closed `select` changes its value: a character, or a move. */
-const CHOOSING = /^(\S|Arrow.*|Page.*|Home|End)$/u;
+/** Matches the keys with which a closed `select` moves to another entry. */
+const MOVING = /^(Arrow.*|Page.*|Home|End)$/;
 
+/**
+ * A closed `select` changes its value at every key, which would act on entries that the user has
+ * not seen. So a moving key opens the list instead, and a typed name waits for Enter.
+ */
 export function ActionMenu({ prompt, onChoose, children, ...rest }: ActionMenuProps): JSX.Element {
-  // Such a key would act on an entry that the user has not seen, so it opens the list instead.
-  const openList = (event: TargetedKeyboardEvent<HTMLSelectElement>): void => {
+  const isTyping = useRef(false);
+  const choose = (menu: HTMLSelectElement): void => {
+    onChoose(menu.value);
+    menu.value = "";
+  };
+  const onKey = (event: TargetedKeyboardEvent<HTMLSelectElement>): void => {
     const { key, ctrlKey, metaKey, altKey, currentTarget: menu } = event;
-    if (!CHOOSING.test(key) || ctrlKey || metaKey || altKey || !("showPicker" in menu)) return;
+    if (ctrlKey || metaKey || altKey) return;
     if (CSS.supports("selector(:open)") && menu.matches(":open")) return;
-    event.preventDefault();
-    menu.showPicker();
+    if (key === "Enter" && menu.value !== "") {
+      event.preventDefault();
+      choose(menu);
+    } else if (MOVING.test(key) && "showPicker" in menu) {
+      event.preventDefault();
+      menu.value = "";
+      menu.showPicker();
+    }
+  };
+  // The change that a character causes comes at once, before any timer.
+  const onCharacter = ({ key }: KeyboardEvent): void => {
+    isTyping.current = key !== "Enter";
+    setTimeout(() => isTyping.current = false);
   };
   return (
     <select
       {...rest}
-      onKeyDown={openList}
+      onKeyDown={onKey}
+      onKeyPress={onCharacter}
+      onPointerDown={({ currentTarget: menu, target }) => {
+        if (target === menu) menu.value = "";
+      }}
+      onBlur={({ currentTarget: menu }) => menu.value = ""}
       onChange={({ currentTarget: menu }) => {
-        onChoose(menu.value);
-        menu.value = "";
+        if (!isTyping.current) choose(menu);
       }}
     >
       <option value="" hidden>{prompt}</option>

@@ -66,14 +66,14 @@ function VaryMenu({ editor }: Props): JSX.Element {
         id="vary"
         aria-describedby="vary-note"
         prompt="a setting…"
-        disabled={editor.isJsonInvalid.value || isFull}
+        disabled={editor.isJsonInvalid.value}
         onChoose={(chosen) => {
           const control = editor.allControls.find(({ label }) => label === chosen);
           if (control !== undefined) void editor.vary(control);
         }}
       >
         {groups.filter(([, controls]) => controls.some(mayVary)).map(([title, controls]) => (
-          <optgroup key={title} label={title}>
+          <optgroup key={title} label={title} disabled={isFull}>
             {controls.filter(mayVary).map(({ label }) => (
               <option key={label} value={label}>{label}</option>
             ))}

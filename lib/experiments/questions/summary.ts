@@ -132,8 +132,8 @@ export function answerSentence(definition: Definition, measured: Measured): stri
 }
 
 /**
- * Names the point of `row`, and counts the other rows with the same figure. If all points that
- * share some settings have that figure, it names only those settings, because the rest do not matter.
+ * Names the point of `row`, and counts the other points with the same figure. It leaves out each
+ * setting whose value does not matter there: every other value of it gives that figure too.
  */
 function placeWithTies(
   row: Row,
@@ -141,11 +141,16 @@ function placeWithTies(
   figure: Figure,
   varied: Definition["varied"],
 ): string {
-  const ties = rows.filter((each) => each[figure] === row[figure]);
-  const shared = varied.filter(({ column }) => ties.every((each) => each[column] === row[column]));
-  const alike = rows.filter((each) => shared.every(({ column }) => each[column] === row[column]));
-  if (alike.length === ties.length) return placeOf(row, shared);
-  return placeOf(row, varied) + (ties.length > 1 ? `, and ${ties.length - 1} more` : "");
+  const isTied = (each: Row): boolean => each[figure] === row[figure];
+  let named = varied;
+  for (const setting of varied) {
+    const rest = named.filter((each) => each !== setting);
+    const alike = rows.filter((each) => rest.every(({ column }) => each[column] === row[column]));
+    const hasOthers = alike.some((each) => each[setting.column] !== row[setting.column]);
+    if (hasOthers && alike.every(isTied)) named = rest;
+  }
+  const more = new Set(rows.filter(isTied).map((each) => placeOf(each, named))).size - 1;
+  return placeOf(row, named) + (more > 0 ? `, and ${more} more` : "");
 }
 
 /** Returns the text that follows a figure's number in a sentence, from the label of its axis. */
