@@ -84,7 +84,7 @@ export default function ExperimentsPage(
 
 const WAYS: Readonly<Record<Engine, string>> = {
   model: "as a model",
-  simulated: "simulated",
+  simulated: "in the simulator",
   live: "on real processes",
 };
 
@@ -92,7 +92,7 @@ function Card({ experiment }: { readonly experiment: ExperimentCard }) {
   const { name, question, engines, estimateMs, charts, answer } = experiment;
   // The estimate is that of the first engine.
   const [first, ...others] = engines.map((engine) => WAYS[engine]);
-  const also = others.length === 0 ? "" : `, and also ${listed(others)}`;
+  const also = others.length === 0 ? "" : `, and also runs ${listed(others)}`;
   return (
     <li class="card">
       <h3>
@@ -102,7 +102,7 @@ function Card({ experiment }: { readonly experiment: ExperimentCard }) {
         <ExperimentPicture charts={charts} />
         <p>{answer}</p>
         <p class="small">
-          <code>{name}</code> runs {first} in about {formatAbout(estimateMs)}
+          <code>{name}</code> takes about {formatAbout(estimateMs)} {first}
           {also}.
         </p>
       </div>

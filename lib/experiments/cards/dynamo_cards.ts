@@ -64,7 +64,11 @@ export const DYNAMO_CARDS: Readonly<Record<string, CardDefinition>> = {
   }),
   "shopping-cart": ({ carts }) => ({
     question: "Does a cart survive two shoppers who change it while the network is cut?",
-    measures: [[`Carts with an item lost or back, out of ${carts}`, "wrongCarts", "count"]],
+    measures: [[
+      `Carts that lose an item or regain a removed one, out of ${carts}`,
+      "wrongCarts",
+      "count",
+    ]],
     where: { network: "partitioned" },
     cases: [
       ["Keep only the version written last", { merge: "last write wins" }],
@@ -131,7 +135,7 @@ export const DYNAMO_CARDS: Readonly<Record<string, CardDefinition>> = {
   "gossip-convergence": () => ({
     question: "How fast does news spread if each node swaps news with a random peer?",
     measures: [[
-      "Time until all know, if each node asks once per round, at a moment of its own",
+      "Time until all know, if each node starts one swap per round",
       "rounds",
       "rounds",
     ]],
@@ -233,11 +237,11 @@ export const DYNAMO_CARDS: Readonly<Record<string, CardDefinition>> = {
     cases: [
       ["Copies are placed anywhere", { situation: "sudden", placement: "zones unknown" }],
       ["One copy in each centre", { situation: "sudden", placement: "by zone" }],
-      ["The same, but it was cut off first, and its nodes stood in for the others", {
+      ["The centre was cut off first, and its nodes stood in for the others", {
         situation: "cut-off",
         placement: "by zone",
       }],
-      ["It was cut off first, and no node may stand in", {
+      ["The centre was cut off first, with no stand-ins", {
         situation: "cut-off",
         placement: "by zone",
         quorumKind: "strict",
