@@ -24,7 +24,7 @@ export class Address {
    */
   constructor(readonly stage: CartStage, private readonly hasDrawerOpen: boolean) {
     stage.onPlot = () => this.push(this.query);
-    // The story's address stays bare, so the history entry keeps its beat for Back and Reload.
+    // The story's address stays bare, so the history entry keeps its beat for Back.
     stage.onBeat = (beat) => history.replaceState({ beat }, "");
     stage.onView = () => this.replace();
     stage.onChanged = () => void this.pushLink();
@@ -40,6 +40,9 @@ export class Address {
    * stops this.
    */
   follow(): () => void {
+    // A link to the same address, or a reload, keeps the entry's state, but begins the story anew.
+    const [arrival] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
+    if (arrival?.type !== "back_forward") history.replaceState(null, "");
     const show = () => void this.show();
     show();
     addEventListener("popstate", show);

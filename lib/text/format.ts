@@ -12,7 +12,7 @@ export function formatMs(ms: number): string {
   return formatSeconds(ms);
 }
 
-/** Formats an instant of a run, given in µs. Late instants keep their milliseconds, to differ. */
+/** Formats a step of a request, in µs of the run. Late steps keep their milliseconds, to differ. */
 export function formatInstant(us: number): string {
   return us < 1e6 ? formatMs(us / 1_000) : `${Math.round(us / 1_000)} ms`;
 }

@@ -76,6 +76,9 @@ testInBrowser("the stage", ["--no-cluster"], {
     await button(page, "Split the network").waitFor();
     await page.goBack();
     await tells(page, BEATS.length - 2);
+    await page.click("nav >> text=Explore");
+    await button(page, "Add milk").click();
+    await tells(page, 1);
   },
 
   "while the simulator is loading, the story's picture pales, also with reduced motion": async (
@@ -112,7 +115,7 @@ testInBrowser("the stage", ["--no-cluster"], {
       assert.deepEqual(await overlapsIn(page), [], `beat ${i + 1}`);
     }
     await checkPage(page, "the story on a phone");
-    for (const [width, height] of [[667, 375], [844, 390], [768, 1024]]) {
+    for (const [width, height] of [[667, 331], [667, 375], [844, 390], [768, 1024]]) {
       await page.setViewportSize({ width, height });
       const [next, ring] = await Promise.all(
         [".story-next", ".stage-ring"].map((each) => page.locator(each).boundingBox()),

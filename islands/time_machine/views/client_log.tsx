@@ -2,7 +2,7 @@
 import { useComputed } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
-import { formatInstant, plural } from "../../../lib/text/format.ts";
+import { formatMs, plural } from "../../../lib/text/format.ts";
 import { requestLines } from "../request_lines.ts";
 import type { RunProps } from "../time_machine.ts";
 
@@ -61,7 +61,7 @@ export function ClientLog({ machine, run, linesMax = LINES_MAX, canFollow = fals
                 machine.goTo(at);
               }}
             >
-              {formatInstant(at)}
+              {formatMs(at / 1_000)}
             </QuietButton>
             <span>
               {request} <span class="client-result">{result}</span>

@@ -1,4 +1,4 @@
-import { formatInstant } from "../../../lib/text/format.ts";
+import { formatMs } from "../../../lib/text/format.ts";
 import type { TimeMachine } from "../time_machine.ts";
 
 /**
@@ -6,5 +6,5 @@ import type { TimeMachine } from "../time_machine.ts";
  * while the run plays.
  */
 export function Instant({ machine }: { readonly machine: TimeMachine }) {
-  return <>{formatInstant(machine.at.value)}</>;
+  return <>{formatMs(machine.at.value / 1_000)}</>;
 }

@@ -7,7 +7,7 @@ import { VersionLine } from "../../../components/stage/chips.tsx";
 import { describeNotation } from "../../../components/stage/clocks.ts";
 import { type KeyFrame, NO_BELIEF } from "../../../lib/simulation/time_machine/frame.ts";
 import type { Mark, MarkKind } from "../../../lib/simulation/time_machine/marks.ts";
-import { formatInstant, plural } from "../../../lib/text/format.ts";
+import { formatMs, plural } from "../../../lib/text/format.ts";
 import type { RunView } from "../protocol.ts";
 import { Scenes } from "../scene.ts";
 import type { RunProps, TimeMachine } from "../time_machine.ts";
@@ -75,7 +75,7 @@ export function MarksPanel({ machine, run }: RunProps) {
             )}
             <QuietButton onClick={() => show(mark)}>
               <span class={`mark-sign mark-${mark.kind}`} aria-hidden="true">{sign}</span>
-              <span class="mark-time">{formatInstant(mark.at)}</span>
+              <span class="mark-time">{formatMs(mark.at / 1_000)}</span>
               <span>
                 <span class="unseen">{name}:</span>
                 {mark.text}
