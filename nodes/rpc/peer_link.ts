@@ -200,7 +200,9 @@ export class PeerLink {
       onClosing: () => this.leave(session),
       onEnd: (cause, undelivered) => {
         // A late refusal of the old credentials must not pass for a refusal of the new ones.
-        const reason = renewals === this.renewals ? cause : "the connection was replaced";
+        const reason = renewals === this.renewals
+          ? cause
+          : "the credentials changed during the call";
         const wasAttempt = this.attempts.has(session);
         const wasCurrent = session === this.session;
         this.leave(session);
