@@ -237,11 +237,11 @@ export const DYNAMO_CARDS: Readonly<Record<string, CardDefinition>> = {
     cases: [
       ["Copies are placed anywhere", { situation: "sudden", placement: "zones unknown" }],
       ["One copy in each centre", { situation: "sudden", placement: "by zone" }],
-      ["The centre was cut off first, and its nodes stood in for the others", {
+      ["One copy in each, but the lost centre was cut off first, and used stand-ins", {
         situation: "cut-off",
         placement: "by zone",
       }],
-      ["The centre was cut off first, with no stand-ins", {
+      ["The same, with no stand-ins", {
         situation: "cut-off",
         placement: "by zone",
         quorumKind: "strict",
