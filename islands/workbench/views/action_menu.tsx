@@ -35,8 +35,10 @@ export function ActionMenu({ prompt, onChoose, children, ...rest }: ActionMenuPr
     } else if (MOVING.test(key) && "showPicker" in menu) {
       event.preventDefault();
       menu.value = "";
+      // A menu outside the window cannot open, and a new fault's controls may have pushed it there.
+      menu.scrollIntoView({ block: "nearest" });
       menu.showPicker();
-    }
+    } else if (key === "Escape") menu.value = "";
   };
   // The change that a character causes comes at once, before any timer.
   const onCharacter = ({ key }: KeyboardEvent): void => {
@@ -47,6 +49,10 @@ export function ActionMenu({ prompt, onChoose, children, ...rest }: ActionMenuPr
     <select
       {...rest}
       onKeyDown={onKey}
+      onKeyUp={({ key, currentTarget: menu }) => {
+        // Enter on the typed entry of an open list changes no value, and so causes no other event.
+        if (key === "Enter" && menu.value !== "") choose(menu);
+      }}
       onKeyPress={onCharacter}
       onPointerDown={({ currentTarget: menu, target }) => {
         if (target === menu) menu.value = "";

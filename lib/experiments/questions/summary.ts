@@ -149,8 +149,16 @@ function placeWithTies(
     const hasOthers = alike.some((each) => each[setting.column] !== row[setting.column]);
     if (hasOthers && alike.every(isTied)) named = rest;
   }
-  const more = new Set(rows.filter(isTied).map((each) => placeOf(each, named))).size - 1;
-  return placeOf(row, named) + (more > 0 ? `, and ${more} more` : "");
+  const place = placeOf(row, named);
+  // Points count as one if they differ only in settings that matter nowhere.
+  const moving = varied.filter((setting) => {
+    const rest = varied.filter((each) => each !== setting);
+    return Map.groupBy(rows, (each) => placeOf(each, rest)).values()
+      .some((alike) => new Set(alike.map((each) => each[figure])).size > 1);
+  });
+  const others = rows.filter((each) => isTied(each) && placeOf(each, named) !== place);
+  const more = new Set(others.map((each) => placeOf(each, moving))).size;
+  return more > 0 ? `${place}, and ${more} more` : place;
 }
 
 /** Returns the text that follows a figure's number in a sentence, from the label of its axis. */

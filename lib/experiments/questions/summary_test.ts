@@ -90,6 +90,7 @@ Deno.test("the answer leaves out a setting whose values all give the same figure
     return answerSentence(definition, { rows, series: {} });
   };
   assert.match(answer(5, 5, 5, 9, 9, 9), /from 5 ms \(R=1\) to 9 ms \(R=2\)\.$/);
+  assert.match(answer(5, 5, 5, 5, 5, 9), /from 5 ms \(tokensPerNode=2, and 3 more\)/);
   assert.match(answer(5, 5, 6, 9, 9, 9), /from 5 ms \(R=1, tokensPerNode=2, and 1 more\)/);
   assert.match(answer(5, 5, 9, 5, 5, 9), /from 5 ms \(tokensPerNode=2, and 1 more\) to 9 ms \(tok/);
 });
