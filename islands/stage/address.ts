@@ -40,7 +40,8 @@ export class Address {
    * stops this.
    */
   follow(): () => void {
-    // A link to the same address, or a reload, keeps the entry's state, but begins the story anew.
+    // A reload, or a link to the same address, must begin the story anew. The browser keeps the
+    // history entry's beat in both cases, so it is cleared here.
     const [arrival] = performance.getEntriesByType("navigation") as PerformanceNavigationTiming[];
     if (arrival?.type !== "back_forward") history.replaceState(null, "");
     const show = () => void this.show();

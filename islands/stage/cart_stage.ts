@@ -57,7 +57,10 @@ export class CartStage {
   readonly previous = signal<{ readonly run: RunView; readonly knobs: Knobs } | null>(null);
   /** A message that says why the last action was refused, or null. */
   readonly notice = signal<string | null>(null);
-  /** True once the story has handed its run over, so that each change of page moves the focus. */
+  /**
+   * True once the story has handed its run over. From then on, the free stage and the story each
+   * take the focus when they appear, because the other's focused element is gone.
+   */
   isAfterStory = false;
   /** Is called whenever the story shows a beat. */
   onBeat: ((beat: number) => void) | null = null;

@@ -12,7 +12,10 @@ export function formatMs(ms: number): string {
   return formatSeconds(ms);
 }
 
-/** Formats a step of a request, in µs of the run. Late steps keep their milliseconds, to differ. */
+/**
+ * Formats an instant of a run, given in µs. It stays in milliseconds, so that the steps of one
+ * request read "11390 ms" and "11402 ms", and not both "11.4 s".
+ */
 export function formatInstant(us: number): string {
   return us < 1e6 ? formatMs(us / 1_000) : `${Math.round(us / 1_000)} ms`;
 }

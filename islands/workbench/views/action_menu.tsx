@@ -40,7 +40,8 @@ export function ActionMenu({ prompt, onChoose, children, ...rest }: ActionMenuPr
       menu.showPicker();
     } else if (key === "Escape") menu.value = "";
   };
-  // The change that a character causes comes at once, before any timer.
+  // A typed character causes its `change` event before any timer runs. So `isTyping` is true during
+  // that event, and false again when the user picks an entry from the list.
   const onCharacter = ({ key }: KeyboardEvent): void => {
     isTyping.current = key !== "Enter";
     setTimeout(() => isTyping.current = false);

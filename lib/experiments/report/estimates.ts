@@ -38,7 +38,7 @@ function intervalOf(row: Row, column: string): readonly [low: number, high: numb
  * Returns the number of decimals that a figure deserves, which is -1 for whole tens.
  *
  * The last digit is the first one that the nearer end of the interval puts in doubt, as in 18.3
- * (17.9 to 18.6), but there are at least two digits, and a number below 1,000 keeps its units.
+ * (17.9 to 18.6), but there are at least two digits, and 105 is not rounded to whole tens.
  * Without an interval there are three, and all digits of a whole number. A figure just below 100
  * keeps enough digits to differ from 100 if it may be a percentage.
  */
