@@ -100,8 +100,9 @@ export function MeasuredLatencies(
           />
         </label>
         {problem.value !== null && <p class="field-error" role="alert">{problem.value}</p>}
-        {summaryText.value !== null && <p class="samples-read" role="status">{summaryText.value}
-        </p>}
+        {summaryText.value !== null && (
+          <p class="samples-read" role="status">{summaryText.value}</p>
+        )}
         <small id={why}>
           One column for all messages, or four: W (write request), A (its acknowledgement), R (read
           request), S (its response). The output of ping, wrk, k6, JMeter, nodetool and YCSB works

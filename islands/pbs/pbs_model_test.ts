@@ -91,10 +91,11 @@ Deno.test("pbs page: measurements are read in their unit; a mistake is named wit
   assert.partialDeepStrictEqual(latencyFromSamples("500\n", { unit: "µs" }), { latency: "0.5" });
   assert.partialDeepStrictEqual(latencyFromSamples("8", { times: "round-trip" }), { latency: "4" });
   for (
-    const [text, message] of [["", /empty/], ["1\nfast\n", /line 2: 'fast'/], [
-      "x,y\n7,2",
-      /under “Column”/,
-    ]] as const
+    const [text, message] of [
+      ["", /empty/],
+      ["1\nfast\n", /line 2: 'fast'/],
+      ["x,y\n7,2", /under “Column”/],
+    ] as const
   ) {
     const found = latencyFromSamples(text, {});
     assert.ok("error" in found);

@@ -60,10 +60,8 @@ export function Quorums(instant: Instant) {
   return (
     <>
       <p>{quorumsOf(instant).words}</p>
-      {
-        /* Sloppy quorums get no sliders, because R + W > N does not ensure an overlap if stand-ins
-         count. */
-      }
+      {/* Sloppy quorums get no sliders, because R + W > N does not ensure an overlap if stand-ins
+         count. */}
       {!sloppy && <Sizes n={Math.min(n, N_MAX)} r={r} w={w} />}
     </>
   );

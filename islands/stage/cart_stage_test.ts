@@ -340,9 +340,8 @@ Deno.test("stage: a file takes the cart's place, and the address, only once it h
   machine.open('{"nodes":3,"durationMs":50}');
   machine.addRequest("put", "k", "n1");
   await settled();
-  assert.deepEqual([stage.isOwn.value, links, machine.main.value.scenario.nodes.length], [
-    false,
-    1,
-    3,
-  ]);
+  assert.deepEqual(
+    [stage.isOwn.value, links, machine.main.value.scenario.nodes.length],
+    [false, 1, 3],
+  );
 });

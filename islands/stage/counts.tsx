@@ -44,8 +44,7 @@ export function Counts({ stage, run }: { readonly stage: CartStage; readonly run
               <QuietButton
                 aria-label={`Why? ${name}`}
                 disabled={example === undefined}
-                onClick={() =>
-                  example && stage.ask(example)}
+                onClick={() => example && stage.ask(example)}
               >
                 Why?
               </QuietButton>

@@ -349,10 +349,10 @@ const CHECKS = {
       const beliefs = beliefsOf(frame, subject).filter(({ verdict }) => /up|down/.test(verdict));
       for (const { id, verdict, heartbeat } of beliefs) {
         const { replica } = machines.find((each) => each.id === id);
-        assert.deepEqual([verdict === "down", heartbeat], [
-          replica.suspects(subject),
-          replica.heartbeatOf(subject),
-        ]);
+        assert.deepEqual(
+          [verdict === "down", heartbeat],
+          [replica.suspects(subject), replica.heartbeatOf(subject)],
+        );
       }
       if (new Set(beliefs.map(({ verdict }) => verdict)).size > 1) meet("disagreement");
     }

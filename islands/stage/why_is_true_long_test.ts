@@ -176,11 +176,10 @@ function claimsOf(timeline: Timeline, explanation, sentence) {
       },
     ],
     [/^No node is in both quorums; R \+ W = (\d), and N = (\d)\.$/, (sum, n) => {
-      assert.deepEqual([shared, +sum, +n], [
-        [],
-        last.options.r + first.options.w,
-        scenario.config.n,
-      ]);
+      assert.deepEqual(
+        [shared, +sum, +n],
+        [[], last.options.r + first.options.w, scenario.config.n],
+      );
     }],
     [/^Both quorums have (.+)\.$/, (nodes) => assert.equal(nodes, listed(shared))],
     [/^In a run with strict quorums, without stand-ins, the (.+)\.$/, (outcome) => {

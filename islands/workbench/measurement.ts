@@ -61,14 +61,18 @@ export class Simulation extends Measurement<readonly PointResult[]> {
     const { checked, engine, newWorker, data } = this;
     const { plan, workers } = checked;
     try {
-      await runOnWorkers(checked, { ...plan, engine }, {
-        seed: plan.seed,
-        signal: this.stopping.signal,
-        newWorker,
-        workers,
-        onPoint: (point) => data.value = [...data.value ?? [], point],
-        onProgress: (progress) => this.updateStatus({ progress }),
-      });
+      await runOnWorkers(
+        checked,
+        { ...plan, engine },
+        {
+          seed: plan.seed,
+          signal: this.stopping.signal,
+          newWorker,
+          workers,
+          onPoint: (point) => data.value = [...data.value ?? [], point],
+          onProgress: (progress) => this.updateStatus({ progress }),
+        },
+      );
       this.updateStatus({ state: data.value?.length === checked.pointCount ? "done" : "stopped" });
     } catch (error) {
       if (!(error instanceof PointFailure)) throw error;

@@ -38,9 +38,9 @@ function Written(
       <p>
         Coordinated by {written.coordinator}. Committed on{" "}
         <strong>{written.acks.join(", ")}</strong> before the client was answered.
-        {written.hints.map(({ holder, for: owner }) => (
-          <>{" "}{holder} keeps a hint for {owner} until {owner} is back.</>
-        ))}
+        {written.hints.map(({ holder, for: owner }) =>
+          ` ${holder} keeps a hint for ${owner} until ${owner} is back.`
+        )}
         {method === "delete" && " The key now holds a tombstone."}
       </p>
     </div>

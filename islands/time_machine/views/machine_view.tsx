@@ -162,8 +162,9 @@ function Diagram({ machine, run }: RunProps) {
                 value={`${spanMs.value}`}
                 onChange={(event) => spanMs.value = Number(event.currentTarget.value)}
               >
-                {SPANS_MS.map((ms) => <option key={ms} value={`${ms}`}>{formatMs(ms)} wide
-                </option>)}
+                {SPANS_MS.map((ms) => (
+                  <option key={ms} value={`${ms}`}>{formatMs(ms)} wide</option>
+                ))}
               </select>
             </label>
           </div>

@@ -53,8 +53,9 @@ export function HintLine(
   return (
     <p class="notice-line">
       {withLabels(text, editor.flat.value)}
-      {remedy && <QuietButton onClick={() => void editor.apply(remedy)}>{remedy.label}
-      </QuietButton>}
+      {remedy && (
+        <QuietButton onClick={() => void editor.apply(remedy)}>{remedy.label}</QuietButton>
+      )}
     </p>
   );
 }

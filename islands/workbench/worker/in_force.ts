@@ -123,8 +123,12 @@ function requestsOf({ nodes, config: { n }, workload }: Scenario, stepsPerSecond
   const written = Object.values(writes).reduce((sum, weight) => sum + weight, update);
   const readBackShare = isMix ? workload.readBack ?? 0 : 0;
   const readBacks = written * readBackShare;
-  return requestsPerSecondOf(stepsPerSecond, { nodes: nodes.length, n }, {
-    puts: written / (written + get + update + readBacks),
-    routing: isMix && workload.routing === "primaries" ? "owners" : "any",
-  });
+  return requestsPerSecondOf(
+    stepsPerSecond,
+    { nodes: nodes.length, n },
+    {
+      puts: written / (written + get + update + readBacks),
+      routing: isMix && workload.routing === "primaries" ? "owners" : "any",
+    },
+  );
 }
