@@ -213,11 +213,14 @@ Deno.test("each round is compared with etcd's turn in it, and an outlier does no
   const etcd = { ...row([100, 10, 100], 1), system: "etcd" };
   const rows = [row([200, 30, 9_000], 1), etcd, { ...row([1], 1), clients: 64 }];
   const [ratio, ...others] = compareSystems(rows, "dynamo", "etcd");
-  assert.deepEqual([ratio?.opsPerSecond, ratio?.rounds, others], [3, {
-    low: 2,
-    middle: 3,
-    high: 90,
-  }, []]);
+  assert.deepEqual(
+    [ratio?.opsPerSecond, ratio?.rounds, others],
+    [3, {
+      low: 2,
+      middle: 3,
+      high: 90,
+    }, []],
+  );
 });
 
 Deno.test("a sweep marks a point far below what its neighbours imply, and no slope", () => {

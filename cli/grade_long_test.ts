@@ -136,15 +136,18 @@ Deno.test("grade: broken files and odd names get rows, and stay text", () =>
       "zoe/dynamo-work-Ada.json": work("Ada"),
     });
     const { rows, of, err } = await grade(dir);
-    assert.deepEqual([...new Set(rows.map(([student]) => student))], [
-      "",
-      `'=HYPERLINK("x")\\u001b[2J`,
-      `Twin (${join(dir, "one.json")})`,
-      `Twin (${join(dir, "two.json")})`,
-      "cut",
-      "huge",
-      "zoe",
-    ]);
+    assert.deepEqual(
+      [...new Set(rows.map(([student]) => student))],
+      [
+        "",
+        `'=HYPERLINK("x")\\u001b[2J`,
+        `Twin (${join(dir, "one.json")})`,
+        `Twin (${join(dir, "two.json")})`,
+        "cut",
+        "huge",
+        "zoe",
+      ],
+    );
     assert.match(of("cut", `task:${FIRST.id}`), /^fail: Cannot read .* must be JSON.* line 1/);
     assert.match(of("huge", `task:${FIRST.id}`), /^fail: .*at most 2 MiB/);
     assert.match(err, /Not understood: '.*notes\\u007f\.pdf'/);

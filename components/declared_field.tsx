@@ -37,10 +37,8 @@ function DeclaredField(props: DeclaredFieldProps & { readonly isRow?: boolean })
   const notes = (
     <>
       {error !== undefined && <p class="field-error" id={`${name}-error`}>{error}</p>}
-      {
-        /* The help is repeated, because screen readers find a hidden description, but not one in
-         a closed <details>. */
-      }
+      {/* The help is repeated, because screen readers find a hidden description, but not one in
+         a closed <details>. */}
       <small id={`${name}-why`} hidden={isRow}>{help}</small>
       {isRow && (
         <details class="control-help">

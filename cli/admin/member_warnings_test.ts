@@ -38,11 +38,10 @@ Deno.test("keys that are on the move make no member lag, and hide none that does
 Deno.test("no member lags at any moment of a join or a leave, by what /status alone tells", () => {
   const keys = Array.from({ length: 2_000 }, (_, i) => `k${i}`);
   const puts = each("put", 100, {}, keys);
-  const faults = [{ kind: "join", atMs: 11_000, node: "s1" }, {
-    kind: "leave",
-    atMs: 17_000,
-    node: "n2",
-  }];
+  const faults = [
+    { kind: "join", atMs: 11_000, node: "s1" },
+    { kind: "leave", atMs: 17_000, node: "n2" },
+  ];
   const story = play({
     ...scenarioOf(3, { partitions: 32 }, faults, puts, each("get", 23_000)),
     spares: [{ id: "s1" }],

@@ -55,11 +55,10 @@ Deno.test("a commit whose connection breaks is sent once, and its effect is unkn
   const client = new ClusterClient({ secret: "s" });
   await assert.rejects(client.planAndCommit(node.url, "join", { url: URL }), (error) => {
     assert.ok(error instanceof ClusterError);
-    assert.deepEqual([error.kind, error.isRefusal, error.request?.definite], [
-      "failed",
-      false,
-      false,
-    ]);
+    assert.deepEqual(
+      [error.kind, error.isRefusal, error.request?.definite],
+      ["failed", false, false],
+    );
     return true;
   });
   assert.deepEqual(node.received, ["POST", "POST"]);

@@ -127,14 +127,17 @@ export class RestSender implements RequestSender {
     limit.throwIfAborted();
     const { promise, resolve, reject } = Promise.withResolvers<"arrived" | "refused">();
     limit.addEventListener("abort", () => reject(limit.reason), { once: true });
-    this.links.judge({ from, to, leg: "other", content }, {
-      deliver: (laterMs) => {
-        const ms = laterMs + this.delayMs(from, to);
-        if (ms > 0) setTimeout(() => resolve("arrived"), ms);
-        else resolve("arrived");
+    this.links.judge(
+      { from, to, leg: "other", content },
+      {
+        deliver: (laterMs) => {
+          const ms = laterMs + this.delayMs(from, to);
+          if (ms > 0) setTimeout(() => resolve("arrived"), ms);
+          else resolve("arrived");
+        },
+        refuse: () => resolve("refused"),
       },
-      refuse: () => resolve("refused"),
-    });
+    );
     return await promise;
   }
 

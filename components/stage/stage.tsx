@@ -104,10 +104,8 @@ export function Stage(
           {layer?.(layout)}
           <Ranks scene={scene} layout={layout} />
         </svg>
-        {
-          /* Messages have their own SVG, so that their movement does not make the browser
-           repaint the rest. */
-        }
+        {/* Messages have their own SVG, so that their movement does not make the browser
+           repaint the rest. */}
         <svg class="flights" viewBox={viewBox} aria-hidden="true">
           <Flights scene={scene} layout={layout} />
         </svg>

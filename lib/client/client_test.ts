@@ -79,14 +79,17 @@ Deno.test("get: absent, and deleted with the tombstone's context", async () => {
 });
 
 const twoSiblings = () =>
-  Response.json({
-    key: "k",
-    context: "both",
-    siblings: [
-      { value: "milk", contentType: "text/plain", clock: [] },
-      { valueBase64: btoa("\xff\x00"), contentType: "image/x", clock: [] },
-    ],
-  }, { status: 300 });
+  Response.json(
+    {
+      key: "k",
+      context: "both",
+      siblings: [
+        { value: "milk", contentType: "text/plain", clock: [] },
+        { valueBase64: btoa("\xff\x00"), contentType: "image/x", clock: [] },
+      ],
+    },
+    { status: 300 },
+  );
 
 Deno.test("siblings: all are returned without a resolver, one value with a resolver", async () => {
   const plain = await clientOf(twoSiblings).client.get("k");
@@ -205,11 +208,10 @@ Deno.test("503: `definite` decides the outcome; another node is asked only for s
   const unsure = clientOf(() => quorum(false));
   const maybe = await unsure.client.put("k", "v");
   assert.ok(maybe.outcome === "indeterminate");
-  assert.deepEqual([maybe.error.code, maybe.error.needed, maybe.error.got], [
-    "quorum-not-met",
-    2,
-    1,
-  ]);
+  assert.deepEqual(
+    [maybe.error.code, maybe.error.needed, maybe.error.got],
+    ["quorum-not-met", 2, 1],
+  );
   assert.deepEqual(maybe.error.unreachable, ["n2"]);
   assert.equal((await clientOf(() => quorum(true)).client.put("k", "v")).outcome, "failed");
   assert.equal(unsure.asked.length, 1);
@@ -331,9 +333,11 @@ Deno.test("keys that are not possible in a URL are refused without a request", a
 Deno.test("a header that cannot be sent: the write has certainly failed, without a request", async () => {
   const { client, asked } = clientOf(() => written());
   for (
-    const options of [{ contentType: "text/plain\r\nx: y" }, { contentType: "→" }, {
-      context: "\n→",
-    }]
+    const options of [
+      { contentType: "text/plain\r\nx: y" },
+      { contentType: "→" },
+      { context: "\n→" },
+    ]
   ) {
     const put = await client.put("k", "v", options);
     assert.equal(put.outcome, "failed");

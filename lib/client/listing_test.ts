@@ -122,9 +122,14 @@ Deno.test("keys: nodes that do not list are passed over, and other answers are n
 
 Deno.test("keys: a slip in the prefix lists nothing, and a signal ends a page", async () => {
   for (
-    const slip of ["user:", null, { prefx: "a" }, { prefix: null }, { prefix: "\ud83d" }, {
-      after: null,
-    }]
+    const slip of [
+      "user:",
+      null,
+      { prefx: "a" },
+      { prefix: null },
+      { prefix: "\ud83d" },
+      { after: null },
+    ]
   ) {
     await rejects(all(clientOf("open").keys(slip)), TypeError);
   }

@@ -61,17 +61,23 @@ Deno.test("calls of one moment share a request, and each ends with its own line"
   const read = client.get("a?b", { r: 2, sloppy: false });
   client.put("c", "v", { context: "seen" });
   const [batch, ...others] = await pass();
-  deepEqual([batch.lines, others], [[
-    { id: 0, method: "get", key: "a?b", r: 2, sloppy: false },
-    {
-      id: 1,
-      method: "put",
-      key: "c",
-      valueBase64: "dg==",
-      contentType: "text/plain; charset=utf-8",
-      context: "seen",
-    },
-  ], []]);
+  deepEqual(
+    [batch.lines, others],
+    [
+      [
+        { id: 0, method: "get", key: "a?b", r: 2, sloppy: false },
+        {
+          id: 1,
+          method: "put",
+          key: "c",
+          valueBase64: "dg==",
+          contentType: "text/plain; charset=utf-8",
+          context: "seen",
+        },
+      ],
+      [],
+    ],
+  );
   batch.line({ id: 0, status: 200, context: "c", siblings: [{ value: "\ufeffé" }] });
   equal((await read).text(), "\ufeffé");
 });
@@ -158,10 +164,13 @@ Deno.test("a call whose time limit is no number does not spoil that of its batch
   const { client, pass } = scripted();
   for (const timeoutMs of [NaN, 100, 200]) client.put("k", "v", { timeoutMs, contentType: 5 });
   const batch = (await pass()).at(-1);
-  deepEqual([batch.timeoutMs, batch.lines.map(({ contentType }) => contentType)], [700, [
-    "5",
-    "5",
-  ]]);
+  deepEqual(
+    [batch.timeoutMs, batch.lines.map(({ contentType }) => contentType)],
+    [700, [
+      "5",
+      "5",
+    ]],
+  );
 });
 
 Deno.test("of a large burst, the rest waits in the client, where a timeout is definite", async () => {

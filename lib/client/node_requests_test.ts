@@ -35,15 +35,17 @@ Deno.test("a request has the secret and a JSON body", async () => {
 Deno.test("a problem becomes an error with its status, code and detail", async () => {
   const answers: readonly (readonly [Response, object])[] = [
     [
-      Response.json({ type: "urn:x:ring-moved", detail: "it has moved", title: "no" }, {
-        status: 409,
-      }),
+      Response.json(
+        { type: "urn:x:ring-moved", detail: "it has moved", title: "no" },
+        { status: 409 },
+      ),
       { status: 409, code: "ring-moved", message: "it has moved", definite: true },
     ],
     [
-      Response.json({ type: "urn:x:storage-failed", detail: "disk", definite: false }, {
-        status: 503,
-      }),
+      Response.json(
+        { type: "urn:x:storage-failed", detail: "disk", definite: false },
+        { status: 503 },
+      ),
       { status: 503, code: "storage-failed", message: "disk", definite: false },
     ],
     [

@@ -95,9 +95,11 @@ Deno.test("background: while memory is short, hints are delivered one after the 
     .filter((key) => RING.primariesOfKey(key)[0] === FIRST);
   const places = keys.slice(0, 3).map((key) => ({ key, position: positionOf(key) }));
   for (const isShort of [false, true]) {
-    const harness = new ReplicaHarness(OUTSIDER, { ...QUIET, hintedHandoff: true }, {
-      hints: [[FIRST, 3]],
-    });
+    const harness = new ReplicaHarness(
+      OUTSIDER,
+      { ...QUIET, hintedHandoff: true },
+      { hints: [[FIRST, 3]] },
+    );
     harness.step({ kind: "start" });
     if (isShort) harness.fillMemory();
     harness.step({ kind: "hints-scanned", id: harness.one("scan-hints").id, places });

@@ -53,11 +53,11 @@ function work(cluster: ReplicaCluster, down: string): void {
     for (const key of KEYS) {
       const put = { method: "put", key, value: "eA==", contentType: "", context: null } as const;
       for (
-        const request of [put, { method: "get", key }, {
-          method: "delete",
-          key,
-          context: null,
-        }] as const
+        const request of [
+          put,
+          { method: "get", key },
+          { method: "delete", key, context: null },
+        ] as const
       ) {
         node.step({ kind: "client", id: ++id, request });
         node.settle();

@@ -63,9 +63,8 @@ export function costOf(
     const writingOwners = primaries.filter((id) => writers.includes(id)).length;
     if (writingOwners < pw || replicas(writingOwners, writers) < w) cost.unwritable.push(range);
     if (lost.has(start)) continue;
-    const readingOwners = primaries.filter((id) =>
-      readers.includes(id) && isComplete(id, range)
-    ).length;
+    const readingOwners =
+      primaries.filter((id) => readers.includes(id) && isComplete(id, range)).length;
     // A get needs at least one owner: only an owner has the older keys, and can say that a key
     // is absent.
     if (readingOwners < Math.max(1, pr) || replicas(readingOwners, readers) < r) {

@@ -223,7 +223,7 @@ export function clusterOf(
       return membersOf(live);
     },
     get urls() {
-      if (routerOf() === undefined) live.warnings.add("urls", URLS_UNROUTED);
+      if (routerOf() === undefined) live.warnings.add("no-globals", URLS_UNROUTED);
       return cluster.nodes.map(urlOf);
     },
     get nowMs() {

@@ -124,7 +124,7 @@ export async function fuzzOn(
     const again = await passed(seed);
     if (firstDifference(trial, again) === null) return;
     const headline = `Seed ${seed} went otherwise in a second run, so a failure may not repeat.`;
-    warnings.add("repeat", [headline, ...whyNotRepeated(trial, again)].join("\n"));
+    warnings.add("not-repeatable", [headline, ...whyNotRepeated(trial, again)].join("\n"));
   };
   let first: Trial<unknown> | undefined;
   if (signal?.aborted) throw signal.reason;
@@ -136,7 +136,7 @@ export async function fuzzOn(
     if (seed === from || seed === from + Math.floor(wanted / 2)) await repeat(trial);
     if ("value" in trial.ending && trial.ending.value === false) {
       warnings.add(
-        "false",
+        "returned-false",
         `Your function returned false for seed ${seed}, which fails nothing: throw or assert`,
       );
     }
@@ -147,7 +147,7 @@ export async function fuzzOn(
   if (seeds > 2) await repeat(first);
   if (seeds < wanted && fields.has("seeds")) {
     const share = `${formatCount(seeds)} of ${formatCount(wanted)}`;
-    warnings.add("time", `Only ${share} seeds ran within timeLimitMs`);
+    warnings.add("time-limit", `Only ${share} seeds ran within timeLimitMs`);
   }
   tally.warn(warnings, kinds.length > 0);
   return { seeds, unproven, unfaulted, faults, operations, warnings: await verdictOf(common) };

@@ -31,9 +31,9 @@ const NAME_LENGTH_MAX = 100;
  * each direction for each other fault that the move could make unnecessary.
  */
 const MOVES_PER_FAULT = 10;
-const SIMULATION_DIFFERS =
-  "If it passes outside a run: here the year is 2025, but files have real dates, and a timeout overtakes real work " +
-  "such as child processes and import().";
+const OVERTAKEN =
+  "If it passes outside a run: here a timeout overtakes real work such as child processes and import().";
+const OTHER_YEAR = "Your code has read the date. Here the year is 2025, but files have real dates.";
 const STARTED_AGAIN =
   "If a process works only when it first starts, look for state in a module, which survives a crash and a run.";
 const NOT_SHRUNK = "The search for fewer faults was stopped, so not all of them may be needed.";
@@ -109,7 +109,8 @@ async function explainFailure(
     `Seed ${seed} fails with ${faults}`,
     ...isUnfinished ? [NOT_SHRUNK] : [],
     ...requests,
-    ...trial.drawn.size === 0 && routerOf() !== undefined ? [SIMULATION_DIFFERS] : [],
+    ...trial.drawn.size === 0 && routerOf() !== undefined ? [OVERTAKEN] : [],
+    ...trial.drawn.size === 0 && trial.hasReadDate ? [OTHER_YEAR] : [],
     ...mayBeState ? [STARTED_AGAIN, CLEAN_UP_ADVICE] : [],
     ...repeats ? [] : [NOT_REPEATED, ...whyNotRepeated(first, again)],
     rerunLine(seed, 1),

@@ -287,7 +287,7 @@ export class LiveRun {
   private isTooLate(): boolean {
     if (!this.isOver) return false;
     this.warnings.add(
-      "late",
+      "late-call",
       `Seed ${this.scenario.seed} has used its cluster after the simulation was over, and that call ` +
         "never settles. Look for a missing await, real I/O, or a real timer" +
         (routerOf() === undefined ? ', which import "dynamo-simulator/globals" makes virtual' : ""),

@@ -85,7 +85,7 @@ export class RealWork {
       waiter.after(STREAK.thenMs, deliver);
       const times = formatCount(STREAK.max);
       this.live.warnings.add(
-        "streak",
+        "polling",
         `Seed ${this.live.scenario.seed} has waited ${times} times in a row for ` +
           `files or other real work, so each further wait takes ${STREAK.thenMs} ms of virtual time. ` +
           "If that is a loop that polls, let it sleep",

@@ -53,6 +53,8 @@ export class Sandbox implements AmbientRun {
   readonly bytes: SeededRandom;
   readonly network: SeededRandom;
   allowsRealSockets = true;
+  /** True once the program has read the date, so that the run's year may matter to a failure. */
+  hasReadDate = false;
   /**
    * The names of the processes that have not finished a start, so their ports are still unknown.
    */

@@ -8,7 +8,7 @@ import { OPERATIONS_MAX } from "../simulation/workload/workload_plan.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Platform } from "./platform.ts";
 import { processOf, readProcessFault } from "./processes/process_faults.ts";
-import { Warnings } from "./warnings.ts";
+import { WARNING_CODES, type WarningCode, Warnings } from "./warnings.ts";
 import { refuseRecurring } from "../faults/recurrence.ts";
 
 export interface Setting {
@@ -58,7 +58,8 @@ export function readSetting(
   if (fields.has("stored")) fields.fail("stored", "left out, as `setup` writes the first keys");
   const { setup } = input as Pick<Setting, "setup">;
   if (setup !== undefined && typeof setup !== "function") fields.fail("setup", "a function");
-  const strict = fields.boolean("strict", false);
+  const allowed = allowedIn(fields);
+  const strict = allowed !== null;
   const realSockets = fields.oneOf("realSockets", ["warn", "fail"], "warn");
   if (realSockets === "fail" && routerOf() === undefined) {
     fields.fail(
@@ -90,8 +91,22 @@ export function readSetting(
   const processFaults = listed.flatMap((fault, i) =>
     processOf(fault) === undefined ? [] : readProcessFault(`faults[${i}]`, fault, ids)
   );
-  const warnings = new Warnings();
+  const warnings = new Warnings(allowed ?? []);
   return { scenario, processFaults, setup, limit, realSockets, strict, platform, warnings };
+}
+
+/** Returns the codes of the warnings that the option `strict` waives, or null if it is off. */
+function allowedIn(fields: Fields): readonly WarningCode[] | null {
+  const strict = fields.raw("strict") ?? false;
+  if (typeof strict === "boolean") return strict ? [] : null;
+  const { allow, ...others } = Object(strict);
+  if (!Array.isArray(allow) || Object.keys(others).length > 0) {
+    fields.fail("strict", 'true, false, or an object such as { allow: ["not-repeatable"] }');
+  }
+  if (!allow.every((code) => WARNING_CODES.includes(code))) {
+    fields.object("strict").fail("allow", `a list of some of ${WARNING_CODES.join(", ")}`);
+  }
+  return allow;
 }
 
 export function withSeed(setting: Setting, seed: number): Setting {

@@ -33,9 +33,10 @@ export interface SimulateOptions<Fixture = undefined>
    */
   readonly realSockets?: "warn" | "fail";
   /**
-   * If true, any warning makes the call reject at its end, listing the warnings. Default: false.
+   * If true, any warning makes the call reject at its end, listing the warnings. `{ allow }` does
+   * the same, but drops the warnings with the listed codes. Default: false.
    */
-  readonly strict?: boolean;
+  readonly strict?: boolean | { readonly allow: readonly string[] };
 }
 
 export interface SimulateResult<T> extends ScenarioResult {

@@ -104,7 +104,7 @@ export class SimulatedHost implements ClientHost {
   }
 
   warn(kind: string, text: string): void {
-    this.live.warnings.add(kind, text);
+    this.live.warnings.add("unknown-option", text, kind);
   }
 
   /**
@@ -139,7 +139,7 @@ export class SimulatedHost implements ClientHost {
       `Seed ${seed} cannot reach ${url}: a simulated run has no network but cluster.urls ` +
       "and the servers that listen inside it, without TLS. Give your code a mock of that service";
     // Warn as well as throw, because the application may catch the error and hide it.
-    warnings.add(`address ${authority}`, why);
+    warnings.add("unreachable-address", why, authority);
     throw new Error(why);
   }
 

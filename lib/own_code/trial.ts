@@ -45,6 +45,8 @@ export interface Trial<T> {
   readonly afterFaults: AfterFaults | null;
   /** What each server of a process has done, by the server's name. */
   readonly servers: ReadonlyMap<string, ReadonlySet<ServerUse>>;
+  /** True if the program has read the date, which in a run lies in 2025. */
+  readonly hasReadDate: boolean;
   /** Holds the first race with real work. `race` may be set after the run, when that work ends. */
   readonly realWork: { readonly race: string | null };
   /** The drawn faults that began during the run, each mapped to its anchored form. */
@@ -119,8 +121,9 @@ export async function runTrial<T>(
   for (const { name, isDeclared } of processes.all) {
     if (isDeclared || sandbox.failure !== null) continue;
     warnings.add(
-      `undeclared ${name}`,
+      "undeclared-process",
       `\`faults\` names process ${name}, which was never declared`,
+      name,
     );
   }
   return {
@@ -137,6 +140,7 @@ export async function runTrial<T>(
     processFaults: processes.declared.flatMap(({ faults }) => faults.begun),
     afterFaults: live.afterFaults,
     servers: sandbox.servers,
+    hasReadDate: sandbox.hasReadDate,
     realWork: sandbox.realWork,
     drawn: drawn.scheduled,
     shortened: live.shortened,

@@ -131,7 +131,7 @@ export async function finishPendingWork(
   );
   if (!isCutOff()) return;
   setting.warnings.add(
-    "cut off",
+    "open-work",
     `Seed ${live.scenario.seed} was ended amid work that your function has left open. Await it, or stop it`,
   );
 }

@@ -244,11 +244,10 @@ Deno.test("advice: backups from both sides of a reaping are merged, not started 
   for (const [i, id] of LOSERS.entries()) site.swap(id, backups[i]);
   for (const id of LOSERS) site.start(id);
   const { met, mayRevive } = repaired(site);
-  assert.deepEqual([met.has("ranges-lost"), met.has("outdated-store"), mayRevive], [
-    true,
-    true,
-    true,
-  ]);
+  assert.deepEqual(
+    [met.has("ranges-lost"), met.has("outdated-store"), mayRevive],
+    [true, true, true],
+  );
 });
 
 Deno.test("advice: outdated backups are not merged for a doubt, so no deleted key returns", () => {
@@ -278,10 +277,14 @@ Deno.test("advice: an old backup waits for the owners that are down, and revives
 function badDay(seed: number) {
   const random = SeededRandom.from(seed);
   const pick = (items) => items[below(random, items.length)];
-  const config = pick([{}, {}, { sloppy: false }, { r: 1, w: 3 }, { n: 2, r: 1 }, {
-    pw: 2,
-    pr: 2,
-  }]);
+  const config = pick([
+    {},
+    {},
+    { sloppy: false },
+    { r: 1, w: 3 },
+    { n: 2, r: 1 },
+    { pw: 2, pr: 2 },
+  ]);
   const site = siteWithKeys(seed, 5, config);
   // No accident hits n1, because only a running member can report findings.
   const left = ["n2", "n3", "n4", "n5"];

@@ -247,12 +247,10 @@ function recordOf(scenario) {
 
 Deno.test("holes: copies that are destroyed in turn, each after a repair, excuse no read", () => {
   const missing = (first, secondMs) => {
-    const faults = [{ ...first, atMs: 1_000 }, {
-      kind: "wipe",
-      atMs: secondMs,
-      node: "n2",
-      downMs: 0,
-    }];
+    const faults = [
+      { ...first, atMs: 1_000 },
+      { kind: "wipe", atMs: secondMs, node: "n2", downMs: 0 },
+    ];
     const { copies, put } = recordOf(putAndGet({}, faults));
     return [1, 2, 3].findLast((count) => copies.copiesLostAt(put, count) < Infinity);
   };
@@ -265,11 +263,10 @@ Deno.test("holes: a node that was removed once may still leave unreplaced", () =
   const scenario = saved("leave_without_a_successor");
   const [{ node }] = scenario.faults.filter(({ kind }) => kind === "leave");
   const run = Run.start(parseScenario(scenario));
-  run.driver.record.faults.entries.push({ kind: "removal", node, at: 0 }, {
-    kind: "join",
-    node,
-    at: 0,
-  });
+  run.driver.record.faults.entries.push(
+    { kind: "removal", node, at: 0 },
+    { kind: "join", node, at: 0 },
+  );
   assert.deepEqual(run.finish().holes.map(({ hole }) => hole), ["left-unreplaced"]);
 });
 

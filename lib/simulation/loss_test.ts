@@ -125,10 +125,10 @@ Deno.test("a last owner is removed only by force, and its ranges are lost on the
     ring.primaries(range).every((id) => dead.includes(id))
   );
   const { starts, waitingFor } = lossOf(clusterViewOf(story.until(5_000))!);
-  assert.deepEqual([starts.length, waitingFor], [
-    lost.length,
-    ["n1", "n2", "n3", "n4", "n5"].filter((id) => !dead.includes(id)),
-  ]);
+  assert.deepEqual(
+    [starts.length, waitingFor],
+    [lost.length, ["n1", "n2", "n3", "n4", "n5"].filter((id) => !dead.includes(id))],
+  );
   assert.equal(story.end().ok, true);
   assert.deepEqual(story.answers(6_000).toSorted(), [1, "range-lost"]);
 });
@@ -146,9 +146,12 @@ Deno.test("a replica at its limit of keys helps to return a value, but not to ca
     each("get", 4_000, {}, ["never"]),
   ));
   assert.deepEqual(story.end().violations, []);
-  assert.deepEqual([1_000, 1_500, 2_000, 4_000].map(story.answers), [[1], ["quorum-not-met"], [0], [
-    0,
-  ]]);
+  assert.deepEqual([1_000, 1_500, 2_000, 4_000].map(story.answers), [
+    [1],
+    ["quorum-not-met"],
+    [0],
+    [0],
+  ]);
 });
 
 const EXPIRED_HINTS = scenarioOf(

@@ -35,9 +35,12 @@ for (const [nodes, n] of [[1, 1], [3, 1], [3, 3], [5, 3]] as const) {
       const gets = [2_000, 6_000, 7_500, 12_000];
       const operations = [...gets.map((atMs) => each("get", atMs)), each(act, 7_000)];
       const { answers } = afterDamage(nodes, n, restarts, ...operations);
-      assert.deepEqual(gets.map(answers), [["record-damaged"], ["record-damaged"], [values], [
-        values,
-      ]]);
+      assert.deepEqual(gets.map(answers), [
+        ["record-damaged"],
+        ["record-damaged"],
+        [values],
+        [values],
+      ]);
     });
   }
 }

@@ -52,10 +52,10 @@ function listenForExit(isOn: boolean): void {
 
 export async function watchingForExit<T>(
   name: string,
-  options: { readonly strict?: boolean } | undefined,
+  options: { readonly strict?: unknown } | undefined,
   test: () => Promise<T>,
 ): Promise<T> {
-  const call = { name, isStrict: options?.strict === true };
+  const call = { name, isStrict: Boolean(options?.strict) };
   underWay.add(call);
   if (underWay.size === 1) listenForExit(true);
   try {

@@ -13,11 +13,10 @@ const clock = fc.uniqueArray(fc.tuple(actor, count), { selector: ([name]) => nam
   .map((entries) => entries.sort((a, b) => a[0] < b[0] ? -1 : 1) as Clock);
 const dots = fc.uniqueArray(fc.tuple(actor, count), { selector: ([name]) => name, minLength: 1 })
   .map((entries) => entries.sort((a, b) => a[0] < b[0] ? -1 : 1));
-const context: fc.Arbitrary<CausalContext> = fc.record({
-  clock,
-  dots,
-  stampUs: fc.nat({ max: Number.MAX_SAFE_INTEGER }),
-}, { requiredKeys: ["clock", "stampUs"] });
+const context: fc.Arbitrary<CausalContext> = fc.record(
+  { clock, dots, stampUs: fc.nat({ max: Number.MAX_SAFE_INTEGER }) },
+  { requiredKeys: ["clock", "stampUs"] },
+);
 const key = fc.string({ minLength: 1, unit: "grapheme" });
 
 Deno.test("opening a token gives its context back", () => {

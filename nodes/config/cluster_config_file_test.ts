@@ -89,12 +89,10 @@ Deno.test("a restart keeps the fixed part, and given defaults replace the stored
   const dataIds = (each: typeof initialConfig) => each.members.map(({ dataId }) => dataId);
   assert.deepEqual(dataIds(again), dataIds(initialConfig), "the data ids stay");
   const { r, w, timeoutMs, patienceMs } = again.config;
-  assert.deepEqual({ r, w, timeoutMs, patienceMs }, {
-    r: 1,
-    w: 3,
-    timeoutMs: 1_000,
-    patienceMs: 250,
-  });
+  assert.deepEqual(
+    { r, w, timeoutMs, patienceMs },
+    { r: 1, w: 3, timeoutMs: 1_000, patienceMs: 250 },
+  );
   assert.equal(
     reopenedConfig(read, { config: { timeoutMs: 4_000 } }, URLS).config.patienceMs,
     1_000,

@@ -161,16 +161,18 @@ export class FaultyListener {
     const endLater = () =>
       this.delays.after(this.patienceMs, () => answer({ status: "error", error }));
     const sendBack = (reply: PeerReply): void =>
-      this.faults.judgeAnswer({ from: this.self, to: from, leg: back, content: reply }, {
-        deliver: (laterMs) => this.delays.after(laterMs, () => answer(reply)),
-        refuse: endLater,
-        lose: endLater,
-      });
-    this.faults.judgeIncoming({ from, to: this.self, leg, content: request }, {
-      deliver: () => this.inner(from, request, sendBack),
-      refuse: endLater,
-      lose: endLater,
-    });
+      this.faults.judgeAnswer(
+        { from: this.self, to: from, leg: back, content: reply },
+        {
+          deliver: (laterMs) => this.delays.after(laterMs, () => answer(reply)),
+          refuse: endLater,
+          lose: endLater,
+        },
+      );
+    this.faults.judgeIncoming(
+      { from, to: this.self, leg, content: request },
+      { deliver: () => this.inner(from, request, sendBack), refuse: endLater, lose: endLater },
+    );
   };
 
   close(): void {

@@ -12,8 +12,17 @@ const START_MS = Date.UTC(2025, 0, 1);
 /** The uptime at which each run starts. It is not 0, which libraries take for "no reading". */
 const UPTIME_US = 1_000_000;
 
-const dateOf = (sandbox: Sandbox): number =>
-  START_MS + Math.floor(sandbox.readClockUs() / 1_000 + sandbox.clockOffsetMs);
+/** Returns the sandbox's date in ms, for the simulator's own use, as in a `date` header. */
+export function wallClockMs(sandbox: Sandbox): number {
+  return START_MS + Math.floor(sandbox.readClockUs() / 1_000 + sandbox.clockOffsetMs);
+}
+
+/** Returns the sandbox's date in ms, and records that the user's code has read it. */
+function dateOf(sandbox: Sandbox): number {
+  sandbox.main.hasReadDate = true;
+  return wallClockMs(sandbox);
+}
+
 const uptimeUs = (sandbox: Sandbox): number => UPTIME_US + sandbox.readClockUs();
 
 /**

@@ -108,7 +108,7 @@ export function noteReading(
   if (isSamePlace) recreated.add(key);
   if (recreated.has(key) || isStopwatch(first, reading)) return;
   sandbox.live.warnings.add(
-    "backwards",
+    "time-backwards",
     `Time has run backwards for ${first.file}, which has read the real clock outside the run, and an ` +
       `earlier time in it. ${ADVICE}`,
   );
@@ -143,7 +143,7 @@ function isStopwatch(outside: Reading, inRun: Reading): boolean {
 export function warnOfOverflow({ live }: Sandbox, ms: number): void {
   const days = Math.round(ms / 86_400_000);
   live.warnings.add(
-    "backwards",
+    "time-backwards",
     `Seed ${live.scenario.seed} has set a timer of ${days} days, which overflows ` +
       "and fires at once. A run begins on 1 January 2025, so time runs backwards for an object that " +
       `was made before it. ${ADVICE}`,

@@ -79,7 +79,7 @@ export function followExitCode(sandbox: Sandbox): void {
     if (!sandbox.main.isEnding || !Number(code)) return;
     withExitCodeOf(sandbox.main, () => globalThis.process.exitCode = code);
     sandbox.live.warnings.add(
-      "exitCode",
+      "exit-code",
       `In seed ${sandbox.live.scenario.seed}, process ${sandbox.processName} has set exitCode to ${code}, which ` +
         "becomes that of the test runner. A simulated process never ends by itself: let it call exit()",
     );

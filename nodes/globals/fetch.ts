@@ -57,31 +57,35 @@ function fetchFromNode(
       signal.aborted ? reject(signal.reason) : resolve(
         new Response(content, { status, statusText: STATUS_CODES[status] ?? "", headers }),
       );
-    askNode(sandbox, { method, url, headers: Object.fromEntries(headers), body, signal }, {
-      whole: respond,
-      lines(headers, piece) {
-        if (lines === undefined) {
-          lines = new ReadableStream({
-            start(controller) {
-              stream = controller;
-            },
-            cancel() {
-              stream = undefined;
-            },
-          });
-          respond(200, headers, lines);
-        }
-        stream?.enqueue(piece);
+    askNode(
+      sandbox,
+      { method, url, headers: Object.fromEntries(headers), body, signal },
+      {
+        whole: respond,
+        lines(headers, piece) {
+          if (lines === undefined) {
+            lines = new ReadableStream({
+              start(controller) {
+                stream = controller;
+              },
+              cancel() {
+                stream = undefined;
+              },
+            });
+            respond(200, headers, lines);
+          }
+          stream?.enqueue(piece);
+        },
+        endOfLines: () => stream?.close(),
+        fail(why, message) {
+          const code = why === "ETIMEDOUT" ? "UND_ERR_HEADERS_TIMEOUT" : why;
+          const cause = Object.assign(new Error(message), { code });
+          const error = signal.aborted ? signal.reason : new TypeError("fetch failed", { cause });
+          reject(error);
+          stream?.error(error);
+        },
       },
-      endOfLines: () => stream?.close(),
-      fail(why, message) {
-        const code = why === "ETIMEDOUT" ? "UND_ERR_HEADERS_TIMEOUT" : why;
-        const cause = Object.assign(new Error(message), { code });
-        const error = signal.aborted ? signal.reason : new TypeError("fetch failed", { cause });
-        reject(error);
-        stream?.error(error);
-      },
-    }).catch(reject);
+    ).catch(reject);
   });
 }
 

@@ -81,19 +81,18 @@ Deno.test("process: cut off, a write has failed only if it was not sent", async 
     const underWay = put("n1", "sent");
     await cluster.sleep(0.1);
     cluster.cutOff("shop", ["n1"]);
-    assert.deepEqual([await underWay, await put("n1", "unsent"), await put("n2", "k")], [
-      "indeterminate",
-      "failed",
-      "ok",
-    ]);
+    assert.deepEqual(
+      [await underWay, await put("n1", "unsent"), await put("n2", "k")],
+      ["indeterminate", "failed", "ok"],
+    );
     assert.equal((await cluster.client({ nodes: ["n1"] }).get("unsent")).found, false);
     cluster.heal();
     assert.equal(await put("n1", "k"), "ok");
     await cluster.sleep(1_000 - cluster.nowMs);
-    assert.deepEqual([await put("n1", "k", { signal: AbortSignal.timeout(100) }), cluster.nowMs], [
-      "indeterminate",
-      1_100,
-    ]);
+    assert.deepEqual(
+      [await put("n1", "k", { signal: AbortSignal.timeout(100) }), cluster.nowMs],
+      ["indeterminate", 1_100],
+    );
     assert.deepEqual([await put("n1", "k"), cluster.nowMs], ["indeterminate", 1_400]);
   }, { faults });
 });

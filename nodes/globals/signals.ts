@@ -43,9 +43,10 @@ export function leavesRun(sandbox: Sandbox, name: string): boolean {
     return false;
   }
   sandbox.live.warnings.add(
-    `signal ${name}`,
+    "real-signal",
     `Seed ${sandbox.live.scenario.seed} has sent ${name} to listeners outside the run, which may end the ` +
       "test runner. Add your listener in the start of its process",
+    name,
   );
   return true;
 }

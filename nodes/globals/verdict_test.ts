@@ -14,7 +14,7 @@ Deno.test("strict: a warning rejects the call, unless the function fails", async
     const strict = { ...options, faults, strict: true };
     const { warnings } = await call({ ...options, faults }, writes);
     const error = await errorOf(call(strict, writes));
-    assert.ok(error.message.endsWith(`fails for 1 warning:\n- ${warnings[0]}`));
+    assert.ok(error.message.includes(`fails for 1 warning:\n- ${warnings[0]}\n  To waive`));
     assert.deepEqual(error.warnings, warnings);
     const declares = (cluster) => cluster.process("shop", () => {});
     assert.deepEqual((await call(strict, declares)).warnings, []);
@@ -23,6 +23,34 @@ Deno.test("strict: a warning rejects the call, unless the function fails", async
   let runs = 0;
   const failsLater = () => assert.notEqual(++runs, 3, "real");
   await assert.rejects(fuzz({ ...CALM, faults, strict: true }, failsLater), { message: /^real/ });
+});
+
+Deno.test("strict: the line that a warning prints waives that warning, and no other", async () => {
+  const faults = [{ kind: "restart", atMs: 1, node: "process shop" }];
+  const run = (strict) => fuzz({ ...CALM, faults, strict }, () => false);
+  const linesOf = async (strict) =>
+    [...(await errorOf(run(strict))).message.matchAll(/strict: { allow: (.*) }$/gm)]
+      .map(([, list]) => JSON.parse(list));
+  const both = await linesOf(true);
+  assert.deepEqual(both, [["undeclared-process"], ["returned-false"]]);
+  const one = await linesOf({ allow: both[0] });
+  assert.deepEqual(one, [["undeclared-process", "returned-false"]]);
+  assert.deepEqual((await run({ allow: one[0] })).warnings, []);
+  await assert.rejects(run({ allow: [] }), /2 warnings/);
+  await assert.rejects(run({ allow: ["raec"] }), /strict.allow must be .* race, .*raec/);
+  for (const strict of [{}, { allow: "race" }, { allow: [], deny: [] }, ["race"]]) {
+    await assert.rejects(run(strict), /strict must be true, false, or an object such as/);
+  }
+});
+
+Deno.test("fuzz: a failure names the year only if the test has read the date", async () => {
+  const messageOf = async (read) =>
+    (await errorOf(fuzz(CALM, async (cluster) => {
+      cluster.process("shop", () => Deno.serve(() => new Response(`${read()}`)));
+      assert.fail(await (await fetch("http://localhost:8000")).text());
+    }))).message;
+  assert.match(await messageOf(() => new Date()), /the year is 2025/);
+  assert.doesNotMatch(await messageOf(() => performance.now()), /2025/);
 });
 
 Deno.test("fuzz: it warns if most seeds are unproven, and not if some are", async () => {

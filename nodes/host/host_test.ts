@@ -359,11 +359,10 @@ Deno.test("a scan past every cache reaches the store as one, and says what is da
   const scan: HostStore["scan"] = (options) => {
     asked.push(options);
     const damaged = { position: "0", reason: "checksum" };
-    const unreadable = [{ ...damaged, key: "lost" }, {
-      ...damaged,
-      key: "k",
-      isCached: true as const,
-    }];
+    const unreadable = [
+      { ...damaged, key: "lost" },
+      { ...damaged, key: "k", isCached: true as const },
+    ];
     return Promise.resolve({ records: [], unreadable, next: null });
   };
   const host = new Host(replica, storeWith({ scan }), NO_PEERS, fail);

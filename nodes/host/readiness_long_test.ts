@@ -55,12 +55,13 @@ Deno.test("a peer whose disk is being refilled makes no quorum", () =>
     await site.found(3, 3);
     await Promise.all([site.stop("b"), site.stop("c")]);
     await site.start("empty", ...site.at("n3", 2), "--join", site.url(0));
-    await until("n1 tells", async () =>
-      /n3 are being refilled/.test((await probe(site.url(0))).detail));
+    await until(
+      "n1 tells",
+      async () => /n3 are being refilled/.test((await probe(site.url(0))).detail),
+    );
     equal(await site.code(0, "/kv/k0"), 503);
     await site.start("b");
-    await until("n1 has a quorum", async () =>
-      (await probe(site.url(0))).codes === "200 200 200");
+    await until("n1 has a quorum", async () => (await probe(site.url(0))).codes === "200 200 200");
   }));
 
 Deno.test("a node that no peer can reach passes no gate of a rollout, and says why", () =>

@@ -70,12 +70,15 @@ inDirectory.test("SIGHUP brings a new certificate, token and secret, and ends th
       );
       events.on("error", () => {}).on("end", () => ended.push(`events ${secret}`)).resume();
       const [opened, answered] = [Promise.withResolvers<void>(), Promise.withResolvers()];
-      const session = new RpcSession({ url, secret, ca: CERT }, {
-        onWritable: opened.resolve,
-        onMessage: answered.resolve,
-        onClosing: () => {},
-        onEnd: () => ended.push(`rpc ${secret}`),
-      });
+      const session = new RpcSession(
+        { url, secret, ca: CERT },
+        {
+          onWritable: opened.resolve,
+          onMessage: answered.resolve,
+          onClosing: () => {},
+          onEnd: () => ended.push(`rpc ${secret}`),
+        },
+      );
       await opened.promise;
       session.write([plainMessage('{"jsonrpc":"2.0","id":1,"method":"ping"}')]);
       await answered.promise;

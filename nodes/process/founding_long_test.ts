@@ -202,10 +202,11 @@ test("one line founds a cluster, restarts a member, refills a disk and moves mem
   equal(n3.log.match(/waiting for 'n1' at .*, 'n2' at /g)?.length, 1);
   const { config, members } = (await nodes.cluster("n2")).initialConfig;
   deepEqual([config.n, config.r, config.w], [3, 2, 2]);
-  deepEqual(members.map(({ zone, weight }) => [zone, weight]), [["a", 1], [undefined, 1], [
-    "c",
-    2,
-  ]]);
+  deepEqual(members.map(({ zone, weight }) => [zone, weight]), [
+    ["a", 1],
+    [undefined, 1],
+    ["c", 2],
+  ]);
   await nodes.requireOneCluster();
   equal(await nodes.status("n1", "/kv/key?w=3", PUT), 200);
 

@@ -13,15 +13,18 @@ import { listen } from "./listen.ts";
 async function exchange(url: string, ca: string | undefined, text: string): Promise<string> {
   const { promise, resolve } = Promise.withResolvers<string>();
   let written = false;
-  const session: RpcSession = new RpcSession({ url, secret: null, ca }, {
-    onWritable: () => {
-      if (!written) session.write([plainMessage(text)]);
-      written = true;
+  const session: RpcSession = new RpcSession(
+    { url, secret: null, ca },
+    {
+      onWritable: () => {
+        if (!written) session.write([plainMessage(text)]);
+        written = true;
+      },
+      onMessage: (message) => resolve(message.text),
+      onClosing: () => {},
+      onEnd: (reason) => resolve(`ended: ${reason}`),
     },
-    onMessage: (message) => resolve(message.text),
-    onClosing: () => {},
-    onEnd: (reason) => resolve(`ended: ${reason}`),
-  });
+  );
   const answer = await promise;
   session.drop("done");
   return answer;

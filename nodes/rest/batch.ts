@@ -177,14 +177,17 @@ function streamOf(run: BatchRun, first: string): ReadableStream<Uint8Array> {
     stall = setTimeout(() => end(controller, Buffer.concat([unsent, STALLED_LINE])), STALL_MS);
     controller.enqueue(chunk);
   };
-  return new ReadableStream({
-    start: send,
-    async pull(controller) {
-      clearTimeout(stall);
-      if (unsent.length === 0) unsent = Buffer.from(await nextAnswers(run));
-      // `unsent` is still empty if the caller has disconnected in the meantime.
-      if (unsent.length > 0) send(controller);
+  return new ReadableStream(
+    {
+      start: send,
+      async pull(controller) {
+        clearTimeout(stall);
+        if (unsent.length === 0) unsent = Buffer.from(await nextAnswers(run));
+        // `unsent` is still empty if the caller has disconnected in the meantime.
+        if (unsent.length > 0) send(controller);
+      },
+      cancel: close,
     },
-    cancel: close,
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }

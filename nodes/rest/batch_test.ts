@@ -62,9 +62,15 @@ async function transcript(send, config) {
         method,
         key,
         context: pick(null, null, null, contexts[key], contexts.a, "x y"),
-        ...pick({}, {}, {}, { sloppy: false }, { [quorum]: 2 }, { [quorum]: 3 }, {
-          timeoutMs: 0.5,
-        }),
+        ...pick(
+          {},
+          {},
+          {},
+          { sloppy: false },
+          { [quorum]: 2 },
+          { [quorum]: 3 },
+          { timeoutMs: 0.5 },
+        ),
         ...method === "put" && pick({ value: `\ufeff${id}é` }, { valueBase64: "AP8=" }),
         ...method === "put" && id % 5 === 0 && { replace: true },
         ...pick({}, {}, { contentType: " text/csv" }, { contentType: "é" }),

@@ -28,14 +28,17 @@ async function ask(
     Promise.resolve({ key: "k", siblings: own, actor: "n1.a.1" }),
 ) {
   const sent: { request: PeerRequest; reply: PeerReply }[] = [];
-  const caller = new KnownValueCaller({
-    call: (_to, request, _timeoutMs, answer) => {
-      const whole: PeerReply = { status: "record", siblings: theirs };
-      const reply = (request as GetRequest).brief === true ? briefOf(whole) : whole;
-      sent.push({ request, reply });
-      answer({ kind: "reply", reply });
+  const caller = new KnownValueCaller(
+    {
+      call: (_to, request, _timeoutMs, answer) => {
+        const whole: PeerReply = { status: "record", siblings: theirs };
+        const reply = (request as GetRequest).brief === true ? briefOf(whole) : whole;
+        sent.push({ request, reply });
+        answer({ kind: "reply", reply });
+      },
     },
-  }, { sizeOf: () => JSON.stringify(own).length, load });
+    { sizeOf: () => JSON.stringify(own).length, load },
+  );
   const answer = await new Promise<CallAnswer>((resolve) =>
     caller.call("n2", request, 100, resolve)
   );
@@ -85,9 +88,11 @@ Deno.test("where the own disk fails or hangs, the peer sends everything", async 
 
 Deno.test("another version with the same dot and length does not get this node's bytes", async () => {
   const other = version(1, "B".repeat(LARGE.length));
-  const differences: Partial<Version>[] = [{ stampUs: 2 }, { clock: [["n2.b.1", 1, 1]] }, {
-    contentType: "text/html",
-  }];
+  const differences: Partial<Version>[] = [
+    { stampUs: 2 },
+    { clock: [["n2.b.1", 1, 1]] },
+    { contentType: "text/html" },
+  ];
   for (const difference of differences) {
     const sent = await ask([version(1, LARGE)], [{ ...other, ...difference }]);
     assert.deepEqual(sent.map(({ request }) => request), [{ ...get, brief: true }, get]);

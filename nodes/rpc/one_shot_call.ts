@@ -76,20 +76,23 @@ function answerTo(call: string, url: string, options: OneShotCallOptions): Promi
   const limitMs = timeoutMs ?? Math.round(stepMs + 2 * lastCallMs(url));
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   let isLate = false;
-  const session: RpcSession = new RpcSession({ url, secret, ca }, {
-    onWritable: () => session.write([plainMessage(call)]),
-    onMessage: ({ text }) => {
-      lastCalls.set(url, performance.now() - session.startedAt - session.steps.lookupMs);
-      resolve(text);
-      session.drop("done");
+  const session: RpcSession = new RpcSession(
+    { url, secret, ca },
+    {
+      onWritable: () => session.write([plainMessage(call)]),
+      onMessage: ({ text }) => {
+        lastCalls.set(url, performance.now() - session.startedAt - session.steps.lookupMs);
+        resolve(text);
+        session.drop("done");
+      },
+      onClosing: () => {},
+      onEnd: (reason) => {
+        clearTimeout(timer);
+        if (isLate) late.delete(url);
+        reject(new OneShotCallError(reason, session.wasRefused));
+      },
     },
-    onClosing: () => {},
-    onEnd: (reason) => {
-      clearTimeout(timer);
-      if (isLate) late.delete(url);
-      reject(new OneShotCallError(reason, session.wasRefused));
-    },
-  });
+  );
   const check = (): void => {
     const leftMs = timeoutMs === undefined ? limitMs - session.steps.waitedMs : 0;
     if (leftMs > 0) {

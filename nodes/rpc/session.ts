@@ -75,17 +75,20 @@ export class RpcSession {
     const headers = new Map([["content-type", JSON_LINES]]);
     if (secret !== null) headers.set("authorization", `Bearer ${secret}`);
     if (envelope !== undefined) headers.set(ENVELOPE_HEADER, envelope);
-    this.request = new Http2Request({ url: new URL(RPC_PATH, url), ca, headers }, {
-      onOpen: () => this.onOpen(),
-      onWritten: () => this.onWritten(),
-      onResponse: (status, headers) => this.onResponse(status, headers),
-      onData: (data) => this.onData(data),
-      onGoAway: () => this.close("the peer is shutting down"),
-      onEnd: (error, isRefused) => {
-        this.wasRefused = isLasting(this.status, error);
-        this.end(reasonOf(error), isRefused);
+    this.request = new Http2Request(
+      { url: new URL(RPC_PATH, url), ca, headers },
+      {
+        onOpen: () => this.onOpen(),
+        onWritten: () => this.onWritten(),
+        onResponse: (status, headers) => this.onResponse(status, headers),
+        onData: (data) => this.onData(data),
+        onGoAway: () => this.close("the peer is shutting down"),
+        onEnd: (error, isRefused) => {
+          this.wasRefused = isLasting(this.status, error);
+          this.end(reasonOf(error), isRefused);
+        },
       },
-    });
+    );
   }
 
   get steps(): Steps {

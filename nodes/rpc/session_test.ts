@@ -13,12 +13,10 @@ const LOCAL = { hostname: "127.0.0.1", port: 0, onListen: () => {} };
 function endOf(url: string): Promise<[reason: string, undelivered: boolean]> {
   const { promise, resolve } = Promise.withResolvers<[string, boolean]>();
   const onWritable = () => session.write([plainMessage("{}")]);
-  const session: RpcSession = new RpcSession({ url, secret: null }, {
-    onWritable,
-    onMessage: () => {},
-    onClosing: () => {},
-    onEnd: (...end) => resolve(end),
-  });
+  const session: RpcSession = new RpcSession(
+    { url, secret: null },
+    { onWritable, onMessage: () => {}, onClosing: () => {}, onEnd: (...end) => resolve(end) },
+  );
   return promise;
 }
 

@@ -52,11 +52,10 @@ Deno.test("a lookup that outlasts the calls is shared, named, and not waited for
   const reasons = [await link.ask(1_200), await link.ask(1_200)];
   const [asked, { sessions }] = [[...names.asked], link.client.counters];
   await names.answer(["127.0.0.1"]);
-  deepEqual([reasons, asked, sessions], [
-    Array(2).fill(`${WAITING} name lookup`),
-    ["slow.test"],
-    1,
-  ]);
+  deepEqual(
+    [reasons, asked, sessions],
+    [Array(2).fill(`${WAITING} name lookup`), ["slow.test"], 1],
+  );
   equal((await single)["id"], "n2");
   equal(await link.ask(PATIENT_MS), "reply");
   equal(logged.length, 1);

@@ -51,13 +51,10 @@ function shape(always: object, sometimes: object = {}): fc.Arbitrary<unknown> {
 
 const request = fc.oneof(
   shape({ method: "replica.get", key }),
-  shape({ method: "replica.get", key }, {
-    purpose: "repair",
-    standIn: true,
-    forDelete: true,
-    brief: true,
-    listedBy: 7,
-  }),
+  shape(
+    { method: "replica.get", key },
+    { purpose: "repair", standIn: true, forDelete: true, brief: true, listedBy: 7 },
+  ),
   shape({ method: "replica.put", key, siblings, purpose: "replicate" }, { era: count }),
   shape(
     { method: "replica.put", key, siblings, purpose: fc.constantFrom("replicate", "handoff") },
@@ -79,10 +76,10 @@ const error = shape({ code: "storage-failed", message: text, definite: fc.boolea
 const read = { status: "read", coordinator: node, answerers: ["n1"], replicas: [], context: null };
 const reply = fc.oneof(
   shape({ status: "stored" }),
-  shape({ status: "record", siblings }, {
-    omitted: fc.array(fc.tuple(fc.nat(), fc.nat())),
-    doubt: fc.constantFrom("lost", "full"),
-  }),
+  shape(
+    { status: "record", siblings },
+    { omitted: fc.array(fc.tuple(fc.nat(), fc.nat())), doubt: fc.constantFrom("lost", "full") },
+  ),
   shape({ status: fc.constantFrom("found", "missing"), keys: fc.array(key) }),
   shape({ status: "error", error }),
   shape({ status: "forwarded", reply: shape({ ...read, key, siblings }) }),

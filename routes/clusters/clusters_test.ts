@@ -109,16 +109,19 @@ Deno.test("forms get, put and delete a key without scripts", async () => {
 
   const dot = ["n1/d/1", 4];
   nodes.answer = () =>
-    Response.json({
-      key: "a b",
-      context: "CTX",
-      coordinator: "n2",
-      siblings: [
-        { value: "red", contentType: "text/plain", clock: [["n1/d/1", 3]], dot },
-        { valueBase64: "AP8=", contentType: "image/png", clock: [], dot: ["n3/d/1", 1] },
-      ],
-      replicas: [{ node: "n2", primary: true, outcome: "answered", sentUs: 5, answeredUs: 900 }],
-    }, { status: 300 });
+    Response.json(
+      {
+        key: "a b",
+        context: "CTX",
+        coordinator: "n2",
+        siblings: [
+          { value: "red", contentType: "text/plain", clock: [["n1/d/1", 3]], dot },
+          { valueBase64: "AP8=", contentType: "image/png", clock: [], dot: ["n3/d/1", 1] },
+        ],
+        replicas: [{ node: "n2", primary: true, outcome: "answered", sentUs: 5, answeredUs: 900 }],
+      },
+      { status: 300 },
+    );
   const page = await (await ask("/clusters/a?key=a+b&op=get&r=1&node=n2")).text();
   assert.ok(nodes.asked.includes("GET http://127.0.0.1:20002/kv/a%20b?r=1"));
   assert.match(page, /2 siblings of a b/);
@@ -147,15 +150,18 @@ Deno.test("a failed quorum is shown with the replies needed and received", async
   const { submit, post, nodes } = dashboardFixture();
   await post("/api/clusters", { name: "a" });
   nodes.answer = () =>
-    Response.json({
-      type: "urn:dynamo-simulator:problem:quorum-not-met",
-      title: "Too few replicas answered",
-      status: 503,
-      needed: 2,
-      got: 1,
-      unreachable: ["n4"],
-      definite: false,
-    }, { status: 503, headers: { "Content-Type": "application/problem+json" } });
+    Response.json(
+      {
+        type: "urn:dynamo-simulator:problem:quorum-not-met",
+        title: "Too few replicas answered",
+        status: 503,
+        needed: 2,
+        got: 1,
+        unreachable: ["n4"],
+        definite: false,
+      },
+      { status: 503, headers: { "Content-Type": "application/problem+json" } },
+    );
   const response = await submit("/clusters/a/kv", { op: "put", key: "k", value: "v" });
   assert.equal(response.status, 503);
   const page = await response.text();

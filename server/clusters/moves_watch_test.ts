@@ -48,10 +48,10 @@ Deno.test("without membership changes, no node is asked for its ring", async () 
 
 Deno.test("the most advanced ring wins, never an older one", async () => {
   const { cluster, nodes, watch, ring, initialVersion } = fixture();
-  const rings = new Map([["20001", answerOf(ring, "b", [4])], [
-    "20002",
-    answerOf(ring, "c", [4, 5]),
-  ]]);
+  const rings = new Map([
+    ["20001", answerOf(ring, "b", [4])],
+    ["20002", answerOf(ring, "c", [4, 5])],
+  ]);
   nodes.answer = (request) => Response.json(rings.get(new URL(request.url).port));
   cluster.left = 3;
   const updates = await watch.poll(cluster.nodes, ["b", "c", initialVersion]);

@@ -168,11 +168,10 @@ Deno.test("now you: a saved solution passes, and fails once it is edited by hand
 });
 
 Deno.test("now you: in a lesson file without `allows`, `fault` also finds a join", async () => {
-  const goal = [{ find: "fault", node: "n4", otherwise: "No." }, {
-    find: "put",
-    atLeast: 2,
-    otherwise: "No.",
-  }];
+  const goal = [
+    { find: "fault", node: "n4", otherwise: "No." },
+    { find: "put", atLeast: 2, otherwise: "No." },
+  ];
   const solution = [stepOf("put n1 20 tea")];
   const task = { kind: "edit", text: "Write.", done: "Yes.", goal, solution };
   const lesson = readLesson({ ...lessonOf("join"), stops: [], shows: ["fault"], task });

@@ -104,10 +104,11 @@ if ("Deno" in globalThis) {
 }
 
 for (
-  const [pack, unpack] of [[gzip, "gunzip"], [zlib.brotliCompress, "brotliDecompress"], [
-    zlib.zstdCompress,
-    "zstdDecompress",
-  ]]
+  const [pack, unpack] of [
+    [gzip, "gunzip"],
+    [zlib.brotliCompress, "brotliDecompress"],
+    [zlib.zstdCompress, "zstdDecompress"],
+  ]
 ) {
   if (pack === undefined) continue;
   probe(`zlib's ${unpack}, at once and as a stream`, async () => {

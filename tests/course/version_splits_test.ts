@@ -66,9 +66,10 @@ Deno.test("splits: a fork with another cause gets no wall", async () => {
   const cases: Record<string, [Requests, object[]]> = {
     "a race on one side": [[eggs, [60, 1, "update", "n2", "tea"]], [split(50, 100)]],
     "a write without a read": [[eggs, [90, 1, "put", "n4", "tea"]], [split(50, 100)]],
-    "a write that ignores its read": [[eggs, [80, 1, "get", "n4"], [110, 1, "put", "n4", "tea"]], [
-      split(50, 100),
-    ]],
+    "a write that ignores its read": [
+      [eggs, [80, 1, "get", "n4"], [110, 1, "put", "n4", "tea"]],
+      [split(50, 100)],
+    ],
     "a read before the other write": [
       [[52, 1, "get", "n4"], eggs, [90, 1, "put-with-context", "n4", "tea"]],
       [split(50, 100)],

@@ -24,10 +24,10 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
     await inBrowser(args, async ({ open }) => {
       const page = await open("/experiments");
       await hydrated(page);
-      assert.deepEqual([
-        await page.locator(".card:visible").count(),
-        await page.locator(".card").count(),
-      ], [6, 30]);
+      assert.deepEqual(
+        [await page.locator(".card:visible").count(), await page.locator(".card").count()],
+        [6, 30],
+      );
       // A card shows its recorded figures as bars of that length, labelled as large as small text.
       const { question, charts: [{ bars }], answer } = recordedCard("availability");
       const card = page.locator(".card", { hasText: question });

@@ -72,11 +72,17 @@ Deno.test("deploy: Kubernetes' controllers run the StatefulSet and the Job as me
   withDirectory((directory) =>
     withControlPlane(directory, async (kubectl) => {
       const objects = new Objects(directory, kubectl);
-      await t.step("three founders start beside a tainted control plane, before any is ready", () =>
-        placesFounders(objects));
-      await t.step("the disruption budget waits for a pod that is not ready", () =>
-        budgetsOnePod(objects));
-      await t.step("a shard is repeated after a kill or an eviction, and not after a fault", () =>
-        repeatsOnlyInterruptedShards(objects));
+      await t.step(
+        "three founders start beside a tainted control plane, before any is ready",
+        () => placesFounders(objects),
+      );
+      await t.step(
+        "the disruption budget waits for a pod that is not ready",
+        () => budgetsOnePod(objects),
+      );
+      await t.step(
+        "a shard is repeated after a kill or an eviction, and not after a fault",
+        () => repeatsOnlyInterruptedShards(objects),
+      );
     })
   ));

@@ -82,8 +82,8 @@ export function podLaunch(ordinal: number, configMaps: Variables = {}): Launch {
     const entry = valueFrom?.configMapKeyRef;
     const stored = entry && configMaps[`${entry.name}/${entry.key}`];
     if (entry?.optional && stored === undefined) continue;
-    env[name] = stored ?? value?.replaceAll(/\$\((\w+)\)/g, (whole, earlier) =>
-      env[earlier] ?? whole) ??
+    env[name] = stored ??
+      value?.replaceAll(/\$\((\w+)\)/g, (whole, earlier) => env[earlier] ?? whole) ??
       fields[valueFrom?.fieldRef?.fieldPath ?? ""] ?? assert.fail(name);
   }
   return inImage(`${pod}.${spec.serviceName}.shop.svc`, container.args, env);

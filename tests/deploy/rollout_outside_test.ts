@@ -135,11 +135,17 @@ Deno.test("deploy: a rollout never stops a second pod", (t) =>
       await using kubelet = new Kubelet(objects, machines);
       await kubelet.writeKubectl(root);
       const operator = new Operator(root, objects, machines, kubelet);
-      await t.step("an upgrade with a pod that is down, interrupted and run again", () =>
-        upgradesWithPodDown(operator));
-      await t.step("a revision that never becomes ready costs one pod, and is rolled back", () =>
-        stopsAtBrokenRevision(operator));
-      await t.step("a running node, ready or not, is stopped only if that is safe", () =>
-        obeysSafeToStop(operator));
+      await t.step(
+        "an upgrade with a pod that is down, interrupted and run again",
+        () => upgradesWithPodDown(operator),
+      );
+      await t.step(
+        "a revision that never becomes ready costs one pod, and is rolled back",
+        () => stopsAtBrokenRevision(operator),
+      );
+      await t.step(
+        "a running node, ready or not, is stopped only if that is safe",
+        () => obeysSafeToStop(operator),
+      );
     })
   ));

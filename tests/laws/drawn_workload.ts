@@ -70,9 +70,13 @@ function drawPace(dice: Dice, clients: number, pauseMs: number): Json {
   if (pauseMs === 0) return {};
   const think = dice.lightDelay(pauseMs);
   const rate = 1_000 * clients / pauseMs;
-  const pace = dice.oneOf<Json>({ think }, { think }, { think, openLoop: true }, { rate }, {
-    rate,
-  });
+  const pace = dice.oneOf<Json>(
+    { think },
+    { think },
+    { think, openLoop: true },
+    { rate },
+    { rate },
+  );
   if (dice.chance(0.85)) return pace;
   const curve = dice.oneOf("flat", "day", "step", "spike", "0:10,30:80,60:10");
   return { ...pace, curve, curveMs: dice.oneOf(200, 2_000) };

@@ -84,8 +84,10 @@ export function keepsContract(user: Installed): Promise<void> {
 export async function endsWithTest(user: Installed): Promise<void> {
   const wait = `const timer = setInterval(() => {}, 1_000);
     const signalled = new Promise((resolve) => process.once("SIGUSR2", resolve));`;
-  const program = (last: string, load = IMPORT) =>
-    `${load} ${wait} startCluster({ nodes: 1 }).then(() => console.log("serves"))
+  const program = (
+    last: string,
+    load = IMPORT,
+  ) => `${load} ${wait} startCluster({ nodes: 1 }).then(() => console.log("serves"))
       .then(() => signalled).then(() => { ${last} });`;
   const required = 'const { startCluster } = require("dynamo-simulator/testing");';
   const cases = [

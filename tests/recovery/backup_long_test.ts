@@ -164,12 +164,18 @@ Deno.test("backup: a cluster moves to another N, size and partitioning", async (
             match(err, /n3 was not read completely: .* is down/);
           });
 
-          await t.step("another version mode refuses the file", () =>
-            withCluster({ nodes: 1, config: { n: 1, r: 1, w: 1, mode: "lww" } }, async (other) => {
-              const { code, err } = await admin(other, ["import", "--in", file]);
-              equal(code, 2);
-              match(err, /version mode dvv, and the cluster has lww/);
-            }));
+          await t.step(
+            "another version mode refuses the file",
+            () =>
+              withCluster(
+                { nodes: 1, config: { n: 1, r: 1, w: 1, mode: "lww" } },
+                async (other) => {
+                  const { code, err } = await admin(other, ["import", "--in", file]);
+                  equal(code, 2);
+                  match(err, /version mode dvv, and the cluster has lww/);
+                },
+              ),
+          );
         }),
     )
   );

@@ -111,13 +111,14 @@ Deno.test("an outdated disk whose fellow owners are down says what it waits for"
       await cluster.kill("n2");
       cpSync(data, backup, { recursive: true });
       await cluster.restart("n2");
-      await until("all are healthy", async () =>
-        (await operatorOf(cluster).run("status")).code === 0);
+      await until(
+        "all are healthy",
+        async () => (await operatorOf(cluster).run("status")).code === 0,
+      );
       for (const key of keys) {
         equal((await call(`${url}/kv/${key}`, { method: "DELETE" })).status, 200);
       }
-      await until("n1 has reaped", async () =>
-        (await call(`${url}/status`)).json.keys === 0);
+      await until("n1 has reaped", async () => (await call(`${url}/status`)).json.keys === 0);
       await Promise.all([cluster.kill("n2"), cluster.kill("n3")]);
       await Deno.remove(data, { recursive: true });
       cpSync(backup, data, { recursive: true });

@@ -107,10 +107,10 @@ Deno.test("restore: keys that were deleted or changed by mistake", (t) =>
           const { out, err } = await run(...restore, "--overwrite", ...choice);
           match(out, /^Imported 3 keys\.\n2 added \(2 over other versions\), 1 unchanged/);
           match(err, /^warning: no key in .* matches --key 'typo'\n$/);
-          deepEqual([(await get(url, "user/2")).text, (await get(url, "cart")).text], [
-            "user/2",
-            "wrong",
-          ]);
+          deepEqual(
+            [(await get(url, "user/2")).text, (await get(url, "cart")).text],
+            ["user/2", "wrong"],
+          );
         },
       );
 

@@ -22,11 +22,10 @@ for (const release of ["04a3087", "e82594cd"] as const) {
       withSite(async (site) => {
         const program = join(project, "cli", "node.ts");
         for (
-          const [token, access, own] of [[{}, "open", "open"], [
-            TOKEN,
-            "token",
-            "withheld",
-          ]] as const
+          const [token, access, own] of [
+            [{}, "open", "open"],
+            [TOKEN, "token", "withheld"],
+          ] as const
         ) {
           await using old = new Deno.Command(Deno.execPath(), {
             args: ["run", "-A", program, ...site.args(`old-${access}`, site.at("n1", 0))],

@@ -72,10 +72,10 @@ export function checkGap(
   const ofRead = checkCounted(run, read, counted[2] as string);
   assert.ok(!ofWrite.some((node) => ofRead.includes(node)));
   if (sum === undefined) return "none";
-  assert.deepEqual([Number(sum), Number(n)], [
-    read.options.r + write.options.w,
-    run.scenario.config.n,
-  ]);
+  assert.deepEqual(
+    [Number(sum), Number(n)],
+    [read.options.r + write.options.w, run.scenario.config.n],
+  );
   assert.equal(not !== undefined, Number(sum) <= Number(n));
   assert.equal(not !== undefined, but === undefined);
   if (not !== undefined) return "small";

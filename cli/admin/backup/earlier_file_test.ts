@@ -68,11 +68,14 @@ async function exported(
   }
   const flags = ["--secret-file", "secret"];
   const origin = { members: [member], graceMs: DAY_MS, urls: ["http://n1", "http://n2"], flags };
-  const code = await writeExport({
-    head: { ...HEAD, mode, startedAt: ago(0), reapingEra: member.reapingEra },
-    windows: windows(),
-    finish: () => ({ gaps: { unreachable: [] }, warnings: [], origin }),
-  }, { out, json: true });
+  const code = await writeExport(
+    {
+      head: { ...HEAD, mode, startedAt: ago(0), reapingEra: member.reapingEra },
+      windows: windows(),
+      finish: () => ({ gaps: { unreachable: [] }, warnings: [], origin }),
+    },
+    { out, json: true },
+  );
   equal(code, 0);
   return { kept: JSON.parse(seen.stdout).kept, stderr: seen.stderr };
 }

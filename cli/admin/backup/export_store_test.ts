@@ -56,10 +56,10 @@ Deno.test("export --store: a running node's file is refused, and a killed one's 
     ok(Deno.statSync(`${path}-wal`).size > 0);
     await Deno.chmod(path, 0o400);
     const whole = await exported(path);
-    deepEqual([whole.values, whole.stderr.includes("-wal")], [
-      new Map([["k", [btoa("v")]]]),
-      false,
-    ]);
+    deepEqual(
+      [whole.values, whole.stderr.includes("-wal")],
+      [new Map([["k", [btoa("v")]]]), false],
+    );
   }));
 
 Deno.test("export --store: a file that was set aside gives its hints, its node and its age", () =>

@@ -120,12 +120,10 @@ const namesIn = (directory: string) => [...Deno.readDirSync(directory)].map(({ n
 Deno.test("export: standard output has only the data, and a file leaves it to the result", async () => {
   const { stdout, stderr } = await exported("-");
   const [head, line, end, ...rest] = stdout.trimEnd().split("\n").map((text) => JSON.parse(text));
-  deepEqual([head.format, head.version, head.cluster, head.siblingsMax], [
-    "dynamo-export",
-    1,
-    "c",
-    9,
-  ]);
+  deepEqual(
+    [head.format, head.version, head.cluster, head.siblingsMax],
+    ["dynamo-export", 1, "c", 9],
+  );
   deepEqual(line, { key: "1", siblings: record("1").siblings });
   deepEqual([end.end, end.keys, end.unreachable, rest], [true, 1, [], []]);
   equal(stderr, "Exported 1 key.\n");

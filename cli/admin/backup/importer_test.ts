@@ -103,10 +103,10 @@ for (const mode of VERSION_MODES) {
     );
     const before = [deleted, write(changed, "other", "c", true), busy, file, []];
     const first = await imported(mode, file, before, OVERWRITE);
-    deepEqual([first.count, gets(first.copies)], [
-      "added,overwritten",
-      gets(before.map(() => file)),
-    ]);
+    deepEqual(
+      [first.count, gets(first.copies)],
+      ["added,overwritten", gets(before.map(() => file))],
+    );
     for (const options of [OVERWRITE, {}]) {
       const again = await imported(mode, file, first.copies, options);
       deepEqual([again.count, again.copies], ["unchanged", first.copies]);
@@ -125,12 +125,10 @@ for (const mode of VERSION_MODES) {
   Deno.test(`importer: under ${mode}, an overwrite keeps a key that was created again`, async () => {
     const again = write(deleted, "again");
     const { count, copies, importer } = await imported(mode, deleted, [again], OVERWRITE);
-    deepEqual([count, copies, importer.recreated, importer.example], [
-      "superseded",
-      [again],
-      1,
-      null,
-    ]);
+    deepEqual(
+      [count, copies, importer.recreated, importer.example],
+      ["superseded", [again], 1, null],
+    );
   });
 
   Deno.test(`importer: under ${mode}, a dry run counts and writes nothing`, async () => {

@@ -197,11 +197,10 @@ Deno.test("gossiping: how many changes the peers' disks have taken is saved once
     bench.pass(ms);
     return bench.take("save").length;
   };
-  assert.deepEqual([savesAfter(59_999, 3), savesAfter(60_000, 3), savesAfter(60_000, 2)], [
-    0,
-    1,
-    0,
-  ]);
+  assert.deepEqual(
+    [savesAfter(59_999, 3), savesAfter(60_000, 3), savesAfter(60_000, 2)],
+    [0, 1, 0],
+  );
 });
 
 Deno.test("gossiping: a node whose number an earlier start had too is told of that start", () => {

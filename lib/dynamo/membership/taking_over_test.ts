@@ -102,10 +102,10 @@ Deno.test("taking over: a receiver copies, has the sender stop, copies the rest,
   /** Lets the sender list one key, and lets the receiver fetch that key's record. */
   const copy = (key: string) => {
     const list = call("range.keys");
-    assert.deepEqual([list.to, list.request], [
-      LEAVING,
-      { method: "range.keys", ...place, after: null },
-    ]);
+    assert.deepEqual(
+      [list.to, list.request],
+      [LEAVING, { method: "range.keys", ...place, after: null }],
+    );
     answer(list, { status: "keys", keys: [[key, key]], next: null });
     answer(call("replica.get"), { status: "record", siblings: SIBLINGS });
     node.step({ kind: "loaded", id: node.one("load").id, record: null });

@@ -340,12 +340,10 @@ Deno.test("recovery: a range that a node owns without having copied it is fenced
   assert.deepEqual(document.neverComplete, [ring.range(foreign).start], "a restart must know it");
   node.step({ kind: "stored", id });
   const { membership, recovery: { status, cause, ranges } } = node.replica;
-  assert.deepEqual([status, cause, ranges, membership.isFenced(foreign)], [
-    "recovering",
-    null,
-    1,
-    true,
-  ]);
+  assert.deepEqual(
+    [status, cause, ranges, membership.isFenced(foreign)],
+    ["recovering", null, 1, true],
+  );
   node.copy();
   assert.deepEqual([node.status, node.replica.recovery.neverComplete], ["settled", undefined]);
 });

@@ -25,11 +25,15 @@ const OWN_ERA = 5;
 /** A harness for node n1, which has restarted on a disk of era 5. */
 class Restarted extends ReplicaHarness {
   constructor(boot: Partial<Boot> = {}, tuned: Partial<ClusterConfig> = {}) {
-    super("n1", { gossipIntervalMs: 600_000, reapIntervalMs: 600_000, ...tuned }, {
-      previous: { incarnation: 3, bootNumber: 6 },
-      membership: { state: { ...NOTHING, era: OWN_ERA }, marks: [] },
-      ...boot,
-    });
+    super(
+      "n1",
+      { gossipIntervalMs: 600_000, reapIntervalMs: 600_000, ...tuned },
+      {
+        previous: { incarnation: 3, bootNumber: 6 },
+        membership: { state: { ...NOTHING, era: OWN_ERA }, marks: [] },
+        ...boot,
+      },
+    );
     this.step({ kind: "start" });
   }
 

@@ -46,10 +46,10 @@ Deno.test("doubts: W is the smallest of the nodes', at least two, and two if one
 
 Deno.test("doubts: neighbouring ranges are kept as one, up to the whole ring", () => {
   const some = raised("a", ["n2", "n3"], [3, 1, 2, 2, 7]);
-  assert.deepEqual([some.startsIn(ring), some.record?.open[0]?.ranges.length], [
-    starts(1, 2, 3, 7),
-    2,
-  ]);
+  assert.deepEqual(
+    [some.startsIn(ring), some.record?.open[0]?.ranges.length],
+    [starts(1, 2, 3, 7), 2],
+  );
   const all = raised("a", ["n2", "n3"], [...ring.ranges].toReversed());
   assert.deepEqual([all.startsIn(ring).length, all.record?.open[0]?.ranges.length], [32, 1]);
 });

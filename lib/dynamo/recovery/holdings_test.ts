@@ -112,10 +112,10 @@ Deno.test("holdings: a newly owned range is complete only if it was taken over w
       registers: [{ ...FOREIGN, owners: ["n1", ...FOREIGN.owners.slice(1)], epoch: 2 }],
     });
     const { holdings } = disk;
-    assert.deepEqual([holdings.isFilling(FOREIGN.start), holdings.neverComplete], [
-      !isFilled,
-      isFilled ? [] : [FOREIGN.start],
-    ]);
+    assert.deepEqual(
+      [holdings.isFilling(FOREIGN.start), holdings.neverComplete],
+      [!isFilled, isFilled ? [] : [FOREIGN.start]],
+    );
   }
 });
 

@@ -251,9 +251,8 @@ Deno.test("anti-entropy: while it is paused by an operator the scrub rests, too"
     let scans = 0;
     for (let ms = 0; ms < 25_000; ms += 500) {
       bench.pass(500);
-      scans += bench.effects.filter((each) =>
-        each.kind === "scan" && each.fromDisk === true
-      ).length;
+      scans +=
+        bench.effects.filter((each) => each.kind === "scan" && each.fromDisk === true).length;
       settle(bench);
     }
     assert.equal(bench.replica.stats().antiEntropy.paused, pause);

@@ -152,10 +152,10 @@ Deno.test("merkle: digests and trees are the same in every release", () => {
   assert.equal(tree.leafOf(place), 2_048);
   assert.deepEqual(tree.children(0, 0), Array.from({ length: 16 }, (_, i) => i === 8 ? hash : ""));
   assert.deepEqual(tree.children(2, 128)[0], hash);
-  assert.deepEqual([tree.leafOf(tree.range.start), tree.leafOf(boundaryOf(1_023, 65_536))], [
-    0,
-    4_088,
-  ]);
+  assert.deepEqual(
+    [tree.leafOf(tree.range.start), tree.leafOf(boundaryOf(1_023, 65_536))],
+    [0, 4_088],
+  );
 });
 
 Deno.test("merkle: the range of some leaves is hardly longer than they are", () => {

@@ -67,10 +67,10 @@ Deno.test("tombstones: one that was marked in vain belongs to the tree again", (
   asked.watch.mark("a");
   asked.watch.begin("r2", ["a"], 200);
   assert.deepEqual(asked.told, again);
-  assert.deepEqual([asked.watch.isUnchanged("r1", "a"), asked.watch.isUnchanged("r2", "a")], [
-    false,
-    true,
-  ]);
+  assert.deepEqual(
+    [asked.watch.isUnchanged("r1", "a"), asked.watch.isUnchanged("r2", "a")],
+    [false, true],
+  );
   asked.watch.end("r1", "a");
   asked.watch.noteTombstone("r1", "a", TOMBSTONE);
   asked.watch.mark("a");

@@ -37,12 +37,10 @@ Deno.test("responses: whom a request has asked, who answered, and when", () => {
   assert.deepEqual(primaries(), [0, 0], "a stand-in is no primary");
   responses.answer("d", [], 2_100);
   const { answered, answeredPrimaries, emptyStandIns, pending } = responses;
-  assert.deepEqual({ answered, answeredPrimaries, emptyStandIns, pending }, {
-    answered: 2,
-    answeredPrimaries: 1,
-    emptyStandIns: 1,
-    pending: 0,
-  });
+  assert.deepEqual(
+    { answered, answeredPrimaries, emptyStandIns, pending },
+    { answered: 2, answeredPrimaries: 1, emptyStandIns: 1, pending: 0 },
+  );
   assert.deepEqual(responses.primariesWithout([]), ["a"]);
   assert.deepEqual(responses.primariesWithout([HELD]), [], "stand-ins are not repaired");
   assert.deepEqual(responses.traces(), [

@@ -8,12 +8,10 @@ Deno.test("digests: they are the same in every release", () => {
     const { high, low } = digest64(text, start);
     return `${high.toString(16)} ${low.toString(16)}`;
   };
-  assert.deepEqual([hex(""), hex("greeting"), hex("grüße, 世界"), hex("greeting", 7)], [
-    "4ebf502d e3d0a75d",
-    "2be8ffbc 82ac7e88",
-    "76290f10 c87f94d",
-    "e4efd528 40642397",
-  ]);
+  assert.deepEqual(
+    [hex(""), hex("greeting"), hex("grüße, 世界"), hex("greeting", 7)],
+    ["4ebf502d e3d0a75d", "2be8ffbc 82ac7e88", "76290f10 c87f94d", "e4efd528 40642397"],
+  );
   assert.equal(fingerprintOfAll([{ a: 1 }, { b: 2 }], [{ c: 3 }]), "67710949c3a77ad0");
 });
 

@@ -89,9 +89,8 @@ Deno.test("clocks: truncation drops only the entries that advanced longest ago",
   assert.deepEqual(truncateClock(rising, 3), rising.slice(1));
   // An entry without a timestamp counts as the oldest. In a tie, the first actors are kept.
   assert.deepEqual(truncateClock([["a", 1], ["b", 1, 1], ["c", 1]], 1), [["b", 1, 1]]);
-  assert.deepEqual(truncateClock([["a", 1, 7], ["b", 1, 7], ["c", 1, 7]], 2), [["a", 1, 7], [
-    "b",
-    1,
-    7,
-  ]]);
+  assert.deepEqual(truncateClock([["a", 1, 7], ["b", 1, 7], ["c", 1, 7]], 2), [
+    ["a", 1, 7],
+    ["b", 1, 7],
+  ]);
 });

@@ -271,10 +271,13 @@ Deno.test("versions: lww stamps are above all that writer and replica have seen"
       nowUs,
     });
   const a = at("a", [], 0, 10);
-  assert.deepEqual([a.version.stampUs, a.version.dot, a.context], [10, ["a", 1], {
-    clock: [],
-    stampUs: 10,
-  }]);
+  assert.deepEqual(
+    [a.version.stampUs, a.version.dot, a.context],
+    [10, ["a", 1], {
+      clock: [],
+      stampUs: 10,
+    }],
+  );
   const over = at("a", a.siblings, 0, 5);
   assert.deepEqual([over.version.stampUs, over.version.dot], [11, ["a", 2]]);
   assert.equal(at("a", a.siblings, 20, 5).version.stampUs, 21);

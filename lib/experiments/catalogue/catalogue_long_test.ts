@@ -207,10 +207,10 @@ Deno.test("catalogue: unusual parameters give a result, with null for missing fi
     }],
     // Fewer than W nodes are left: no put is guaranteed, and nothing is checked.
     ["failing-nodes", { failed: "6" }, ({ checks, notChecked }) => {
-      assert.deepEqual([checks, notChecked?.map(({ name }) => name)], [[], [
-        "share of puts served",
-        "share of gets served",
-      ]]);
+      assert.deepEqual(
+        [checks, notChecked?.map(({ name }) => name)],
+        [[], ["share of puts served", "share of gets served"]],
+      );
     }],
     ["availability", { failed: "7" }, ({ checks }) => assert.equal(checks.length, 1)],
     ["response-times", { latency: "5" }, ({ checks }) => {

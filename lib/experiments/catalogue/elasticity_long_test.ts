@@ -47,10 +47,11 @@ Deno.test("elasticity: a store whose transfers move no data fails the checks", (
       );
     },
   );
-  assert.deepEqual(verdicts, [[], ["copies of cold keys missing"], [
-    "acknowledged writes lost",
-    "copies of cold keys missing",
-  ]]);
+  assert.deepEqual(verdicts, [
+    [],
+    ["copies of cold keys missing"],
+    ["acknowledged writes lost", "copies of cold keys missing"],
+  ]);
 });
 
 Deno.test("elasticity: a hot key that is left slow, unnamed or flapping fails the checks", async () => {

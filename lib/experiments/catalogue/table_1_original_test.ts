@@ -50,10 +50,10 @@ Deno.test("table-1: the report has both tables, their differences, and what the 
 
 Deno.test("table-1: another setup or a part of the rows gets no claim, another time no fit", () => {
   for (
-    const [rows, settings] of [[ROWS, { ...SETTINGS, nodes: 5 }], [
-      ROWS.slice(2),
-      SETTINGS,
-    ]] as const
+    const [rows, settings] of [
+      [ROWS, { ...SETTINGS, nodes: 5 }],
+      [ROWS.slice(2), SETTINGS],
+    ] as const
   ) {
     assert.equal(summaryOf(rows, settings).length, 2);
     assert.deepEqual(originalChecks(rows, settings), []);

@@ -212,16 +212,15 @@ export const TUNING = defineExperiment({
 function stalenessOfReads({ operations, causality, stale }: MeasuredRun): ReadStaleness[] {
   return operations.flatMap(({ id, kind, outcome, key, startedAt, returned }) => {
     if (kind !== "get" || outcome !== "ok") return [];
-    const puts = causality.byKey.get(key)?.puts.filter((put) =>
-      put.outcome === "ok" && precedes(put, { id })
-    ) ?? [];
+    const puts =
+      causality.byKey.get(key)?.puts.filter((put) =>
+        put.outcome === "ok" && precedes(put, { id })
+      ) ?? [];
     if (puts.length === 0) {
       return [];
     }
     const isSeen = (put: number): boolean =>
-      returned.some((each) =>
-        each === put || causality.covers(each, put)
-      );
+      returned.some((each) => each === put || causality.covers(each, put));
     const behind = stale.has(id) ? puts.filter((put) => !isSeen(put.id)).length : 0;
     const ageMs = (startedAt - Math.max(...puts.map(({ endedAt }) => endedAt))) / 1_000;
     return { ageMs, behind, latestReplies: null };

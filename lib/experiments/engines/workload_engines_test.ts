@@ -53,10 +53,8 @@ Deno.test("workload engines: live clusters are started without background work",
   const { n, r, w, sloppy, readRepair, hintedHandoff, antiEntropyIntervalMs } =
     launched[0]?.config ?? {};
   assert.deepEqual([n, r, w], [4, 1, 3]);
-  assert.deepEqual([sloppy, readRepair, hintedHandoff, antiEntropyIntervalMs], [
-    false,
-    false,
-    false,
-    0,
-  ]);
+  assert.deepEqual(
+    [sloppy, readRepair, hintedHandoff, antiEntropyIntervalMs],
+    [false, false, false, 0],
+  );
 });

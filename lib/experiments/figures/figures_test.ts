@@ -74,10 +74,10 @@ Deno.test("figures: a put whose only copy was wiped is lost", async () => {
 });
 
 Deno.test("figures: a run says where it has not measured what was asked", async () => {
-  const faults = [{ kind: "restart", node: "n1", atMs: 60_000 }, {
-    kind: "restart",
-    everyMs: 60_000,
-  }];
+  const faults = [
+    { kind: "restart", node: "n1", atMs: 60_000 },
+    { kind: "restart", everyMs: 60_000 },
+  ];
   const { warnings } = await ask({
     workload: PUTS,
     faults,

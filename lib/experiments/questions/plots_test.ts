@@ -15,13 +15,10 @@ Deno.test("own plots: shares near 0 and near 100 fill their axis, which holds th
     vary: { nodes: [3] },
     plots: [{ y: "stale" }, { y: "served" }],
   });
-  const rows = [{ nodes: 3, stale: 0.3, served: 99.7 }, {
-    nodes: 4,
-    stale: 0.9,
-    staleLow: 0.2,
-    staleHigh: 1.6,
-    served: 99.1,
-  }]
+  const rows = [
+    { nodes: 3, stale: 0.3, served: 99.7 },
+    { nodes: 4, stale: 0.9, staleLow: 0.2, staleHigh: 1.6, served: 99.1 },
+  ]
     .map((row) => ({ ...row, operation: "get" }));
   const [stale, served] = result.plots.map((spec) => plotSvg(spec, { ...result, rows }));
   assert.match(stale, /95% intervals.*>0.2<.*>1.6</s);
@@ -96,9 +93,13 @@ const valuesIn = (spec, result, ...columns) =>
   drawnRows(spec, result).map((row) => columns.map((column) => row[column]));
 
 Deno.test("own plots: a loss is plotted where only the preload has puts", async () => {
-  const others = [{}, { x: "operation" }, { x: "throughput" }, { x: "stale" }, {
-    operation: "put",
-  }];
+  const others = [
+    {},
+    { x: "operation" },
+    { x: "throughput" },
+    { x: "stale" },
+    { operation: "put" },
+  ];
   const losses = figuresWhere(({ kind }) => kind === "loss");
   for (const y of losses) {
     const result = await ask({

@@ -76,9 +76,12 @@ Deno.test("a distribution stands for its mean, and a figure that one run lacks c
     run({ convergeMs: null, bytes: 1, mean: 5 }),
     run({ convergeMs: 3, bytes: 9, mean: 6 }),
   );
-  assert.deepEqual([figures.map(({ column }) => column), compared], [[
-    "mean",
-    "bytes",
-    "convergeMs",
-  ], 3]);
+  assert.deepEqual(
+    [figures.map(({ column }) => column), compared],
+    [[
+      "mean",
+      "bytes",
+      "convergeMs",
+    ], 3],
+  );
 });

@@ -25,10 +25,12 @@ Deno.test("series styles: a plot that lacks a series draws the others as every p
 });
 
 Deno.test("series styles: puts look the same beside gets and alone", () => {
-  const [both, ...alone] = plotsOf({ nodes: [3] }, { y: "p50" }, { y: "lost" }, {
-    y: "p50",
-    operation: "put",
-  });
+  const [both, ...alone] = plotsOf(
+    { nodes: [3] },
+    { y: "p50" },
+    { y: "lost" },
+    { y: "p50", operation: "put" },
+  );
   const [get, put] = ["get", "put"].map((operation) => ({ nodes: 3, operation, p50: 1, lost: 1 }));
   const [, ofPuts] = symbolsOf(both, [get, put]);
   for (const spec of [both, ...alone]) assert.deepEqual(symbolsOf(spec, [put]), [ofPuts]);

@@ -107,12 +107,10 @@ Deno.test("outcomes are counted separately, and only successes have latencies", 
   }));
   assert.ok(puts !== undefined);
   const { attempted, ok, failed, indeterminate } = puts;
-  assert.deepEqual({ attempted, ok, failed, indeterminate }, {
-    attempted: 12,
-    ok: 8,
-    failed: 2,
-    indeterminate: 2,
-  });
+  assert.deepEqual(
+    { attempted, ok, failed, indeterminate },
+    { attempted: 12, ok: 8, failed: 2, indeterminate: 2 },
+  );
   assert.equal(puts.histogram.reduce((sum, bucket) => sum + bucket.count, 0), 8);
 });
 

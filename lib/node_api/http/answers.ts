@@ -89,9 +89,12 @@ export function errorAnswer(error: DynamoError, token: string | null): HttpAnswe
   // `registers` is only for peers, so it is left out. A client fetches the ring again instead.
   const { code, message, context: _, registers: __, ...members } = error;
   if (token === null) return problemAnswer(code, message, members);
-  return problemAnswer(code, message, { ...members, context: token }, {
-    "x-dynamo-context": token,
-  });
+  return problemAnswer(
+    code,
+    message,
+    { ...members, context: token },
+    { "x-dynamo-context": token },
+  );
 }
 
 /**

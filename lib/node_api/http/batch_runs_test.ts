@@ -55,10 +55,10 @@ Deno.test("while unread answers fill the memory, large batches are refused and o
   const { limiter, running, begin, endOldest } = nodeOf(4_096);
   const unread = begin("slow", 9);
   while (running.length > 0) endOldest(8_000_000);
-  deepEqual([limiter.refusalOf(lineOf(100)), limiter.refusalOf(lineOf(100_000)).status], [
-    null,
-    503,
-  ]);
+  deepEqual(
+    [limiter.refusalOf(lineOf(100)), limiter.refusalOf(lineOf(100_000)).status],
+    [null, 503],
+  );
   begin("small", 10);
   equal(running.length, 1);
   unread.close();
@@ -75,8 +75,8 @@ Deno.test("large lines of all batches share one window, and small ones pass them
   for (let i = 0; i < 2; i++) endOldest();
   equal(ids(), "ssbc");
   for (let i = 0; i < 32; i++) begin("d", 1, " ".repeat(100_000));
-  deepEqual([limiter.refusalOf(lineOf(100)), limiter.refusalOf(lineOf(100_000)).status], [
-    null,
-    503,
-  ]);
+  deepEqual(
+    [limiter.refusalOf(lineOf(100)), limiter.refusalOf(lineOf(100_000)).status],
+    [null, 503],
+  );
 });

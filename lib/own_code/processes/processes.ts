@@ -73,8 +73,9 @@ export class Processes {
     if (typeof restart !== "boolean") throw new TypeError("restart must be true or false");
     for (const other of Object.keys(others)) {
       warnings.add(
-        `process ${other}`,
+        "unknown-option",
         `process ignores the option '${other}': it has only restart`,
+        `process ${other}`,
       );
     }
     const process = this.named(name);

@@ -84,7 +84,7 @@ export class Tally {
       const why = total === 0 ? NO_REQUEST : USE_SETUP;
       warnings.add("unfaulted", `In ${share(unfaulted)} no fault met ${what} (unfaulted). ${why}`);
     } else if (total === 0) {
-      warnings.add("unused cluster", NO_REQUEST);
+      warnings.add("unused-store", NO_REQUEST);
     }
     if (unproven > seeds / 2 && total > 0) {
       const which = unproven === seeds ? "any seed" : share(unproven);
@@ -93,7 +93,7 @@ export class Tally {
         `No write was acknowledged in ${which} (unproven), so they show little`,
       );
     } else if (total > 0 && !this.hasUsedStore && [...this.processes.values()].includes(true)) {
-      warnings.add("idle processes", IDLE_PROCESSES);
+      warnings.add("unused-store", IDLE_PROCESSES);
     }
   }
 
@@ -101,8 +101,9 @@ export class Tally {
     for (const [name, seeds] of this.loops) {
       if (seeds <= this.seeds / 2) continue;
       warnings.add(
-        `looping ${name}`,
+        "restart-loop",
         `Process ${name} was exiting and restarting in a loop at the end of most seeds, so it may never work`,
+        name,
       );
     }
     const unused = [...this.processes.keys()].filter((name) =>
@@ -110,9 +111,10 @@ export class Tally {
     );
     for (const name of unused) {
       warnings.add(
-        `unused ${name}`,
+        "unused-process",
         `Process ${name} had no request or connection in any seed, so it was never crashed or paused. ` +
           "Code runs where it is called, and a server where it listens: do that in start or in run()",
+        name,
       );
     }
     for (const [server, { seeds, uses }] of this.servers) {
@@ -120,8 +122,9 @@ export class Tally {
       // seed, and in a single seed a crash may keep the client from reaching it.
       if (uses.has("served") || seeds <= this.seeds / 2) continue;
       if (unused.some((name) => server.startsWith(`process ${name} at `))) continue;
-      const finding = uses.has("asked") ? NEVER_SERVED : NEVER_ASKED;
-      warnings.add(`server ${server}`, `The server of ${server} ${finding}`);
+      const head = `The server of ${server}`;
+      if (uses.has("asked")) warnings.add("failing-server", `${head} ${NEVER_SERVED}`, server);
+      else warnings.add("unused-server", `${head} ${NEVER_ASKED}`, server);
     }
   }
 }

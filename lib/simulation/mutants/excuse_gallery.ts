@@ -104,10 +104,12 @@ export const EXCUSE_MUTANTS: readonly Mutant[] = [
       "bring back any value that was replaced between the snapshots.",
     caughtBy: "reaped-when-due",
     seeds: 1,
-    scenario: scripted(REAPING, [{ kind: "restart", atMs: 500, node: "n1" }], [
-      "put",
-      100,
-    ], ["update", 1_000]),
+    scenario: scripted(
+      REAPING,
+      [{ kind: "restart", atMs: 500, node: "n1" }],
+      ["put", 100],
+      ["update", 1_000],
+    ),
     createHook: () =>
       alterReplica(({ node }) => {
         Object.assign(node, { knobs: { ...node.knobs, pastMax: 1 } });
@@ -207,12 +209,16 @@ export const EXCUSE_MUTANTS: readonly Mutant[] = [
       "removes the other. The operator has ordered none of it.",
     caughtBy: "ownership",
     seeds: 1,
-    scenario: scripted({ reapIntervalMs: 100 }, [{
-      kind: "crash",
-      atMs: 1_000,
-      node: "n4",
-      downMs: 3_000,
-    }], ["put", 100]),
+    scenario: scripted(
+      { reapIntervalMs: 100 },
+      [{
+        kind: "crash",
+        atMs: 1_000,
+        node: "n4",
+        downMs: 3_000,
+      }],
+      ["put", 100],
+    ),
     createHook: () =>
       alterReplica(({ parts: { reaping } }) => {
         // The timer of reaping serves as the mutant's periodic look at the peers.

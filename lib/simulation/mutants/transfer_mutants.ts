@@ -116,10 +116,10 @@ export const fenceSkipped = () =>
       }
       const { start, end, epoch, id } = transfer;
       transfer.enter("saving");
-      this["node"].registry.mark({ start, end, epoch, mark: "filled" }, {
-        kind: "filled",
-        transfer: id,
-      });
+      this["node"].registry.mark(
+        { start, end, epoch, mark: "filled" },
+        { kind: "filled", transfer: id },
+      );
     };
   });
 

@@ -168,7 +168,7 @@ export class CopyLog {
     // the write.
     const isRepaired: Repair = (destruction, write, w) =>
       copiesOf(write) >=
-        (owners.includes(destruction.node) ? owners.length : Math.min(w, owners.length));
+      (owners.includes(destruction.node) ? owners.length : Math.min(w, owners.length));
     this.endRepaired(key, null, isRepaired, isUniform ? tombstones : [], at);
     const destruction = { node, how, from: at, to: Infinity, writes, tombstones, isUniform };
     // Writes and tombstones are logged as separate destructions. A tombstone that is superseded

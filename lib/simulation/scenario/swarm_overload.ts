@@ -39,10 +39,12 @@ export function drawOverload(
   const to = SPAN_TIMEOUTS - 1;
   const end = SPAN_TIMEOUTS + RECOVERY_TIMEOUTS + SPAN_TIMEOUTS;
   const clients = 4;
-  const change = pick(random, [null, { kind: "join", node: "s1" }, { kind: "join", node: "s1" }, {
-    kind: "leave",
-    node: "n1",
-  }]);
+  const change = pick(random, [
+    null,
+    { kind: "join", node: "s1" },
+    { kind: "join", node: "s1" },
+    { kind: "leave", node: "n1" },
+  ]);
   return parseScenario({
     name: `swarm ${seed}, overload`,
     seed,

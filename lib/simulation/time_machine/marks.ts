@@ -128,8 +128,10 @@ function withValues(
     (text, put) =>
       text.includes(labelOf(put))
         ? text.replace(labelOf(put), () => valueNames.labelOf(put))
-        : text.replace(`write #${put.id},`, () =>
-          `${valueNames.inWords([put])} of write #${put.id},`),
+        : text.replace(
+          `write #${put.id},`,
+          () => `${valueNames.inWords([put])} of write #${put.id},`,
+        ),
     message,
   );
 }

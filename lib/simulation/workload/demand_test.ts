@@ -29,11 +29,10 @@ Deno.test("a preload writes each key, and neither it nor the warm-up counts", ()
   };
   const { operations, measuredFrom } = historyOf({ workload });
   const { put, get } = Object.groupBy(operations, ({ kind }) => kind);
-  assert.deepEqual([new Set(put.map(({ key }) => key)).size, get[0].startedAt, measuredFrom], [
-    40,
-    100_000,
-    120_000,
-  ]);
+  assert.deepEqual(
+    [new Set(put.map(({ key }) => key)).size, get[0].startedAt, measuredFrom],
+    [40, 100_000, 120_000],
+  );
   assert.equal(get.filter(({ startedAt }) => startedAt >= measuredFrom).length, 50);
   assert.ok(get.length > 100 && get.every(({ returned }) => returned.length === 1));
 });
@@ -54,11 +53,10 @@ Deno.test("a trace is sent in its order and at its times, also beyond an hour", 
     "put a b",
     "delete a b",
   ]);
-  assert.deepEqual([operations[2].startedAt, operations[4].startedAt, operations[4].parents], [
-    9_000,
-    7.2e9,
-    [4],
-  ]);
+  assert.deepEqual(
+    [operations[2].startedAt, operations[4].startedAt, operations[4].parents],
+    [9_000, 7.2e9, [4]],
+  );
   assert.ok(historyOf({ workload: { trace, rate: 100 } }).operations[4].startedAt < 1e6);
 });
 

@@ -76,11 +76,14 @@ function statusOf({ outcome }: { readonly outcome: ClientOutcome }): string {
 
 Deno.test("a node that is down refuses a request; one that goes down meanwhile resets the connection", () => {
   const crash: Fault = { kind: "crash", atMs: 10, node: "n1", downMs: 1_000 };
-  const { answers, world } = play([
-    { atMs: 9.9, node: "n1", request: put },
-    { atMs: 20, node: "n1", request: put },
-    { atMs: 2_000, node: "n1", request: put },
-  ], [crash]);
+  const { answers, world } = play(
+    [
+      { atMs: 9.9, node: "n1", request: put },
+      { atMs: 20, node: "n1", request: put },
+      { atMs: 2_000, node: "n1", request: put },
+    ],
+    [crash],
+  );
   assert.deepEqual(answers.map(statusOf), ["reset", "refused", "written"]);
   assert.equal(world.machine(0).boot, 2, "it was started again");
 });
@@ -202,10 +205,13 @@ Deno.test("a damaged record is reported as damaged, and replaced from other repl
 
 Deno.test("a clock that is set back by half a minute delays a timeout by at most that time", () => {
   for (const byMs of [-30_000, 30_000]) {
-    const { answers } = play([{ atMs: 10, node: "n1", request: put }], [
-      { kind: "clog", atMs: 0, forMs: 50_000, from: ["n1"] },
-      { kind: "clock-jump", atMs: 500, node: "n1", byMs },
-    ]);
+    const { answers } = play(
+      [{ atMs: 10, node: "n1", request: put }],
+      [
+        { kind: "clog", atMs: 0, forMs: 50_000, from: ["n1"] },
+        { kind: "clock-jump", atMs: 500, node: "n1", byMs },
+      ],
+    );
     const [answer] = answers;
     assert.equal(answer === undefined ? "" : statusOf(answer), "error");
     assert.ok((answer?.at ?? 0) <= 33_000 * MS, `clock set by ${byMs} ms: ${answer?.at}`);
@@ -250,12 +256,15 @@ Deno.test("a process does not get the copy of a request that an earlier process 
 });
 
 Deno.test("healing ends all active faults and cancels those to come", () => {
-  const driver = new RequestDriver([], [
-    { kind: "crash", atMs: 0, node: "n1", downMs: 1e6 },
-    { kind: "pause", atMs: 0, forMs: 1e6, node: "n2" },
-    { kind: "clog", atMs: 0, forMs: 1e6 },
-    { kind: "crash", atMs: 1_000, node: "n3", downMs: 1e6 },
-  ]);
+  const driver = new RequestDriver(
+    [],
+    [
+      { kind: "crash", atMs: 0, node: "n1", downMs: 1e6 },
+      { kind: "pause", atMs: 0, forMs: 1e6, node: "n2" },
+      { kind: "clog", atMs: 0, forMs: 1e6 },
+      { kind: "crash", atMs: 1_000, node: "n3", downMs: 1e6 },
+    ],
+  );
   const world = new Simulation({
     ...worldOf(parseScenario({ nodes: 3 })),
     json: false,

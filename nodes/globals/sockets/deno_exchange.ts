@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { nextTick } from "node:process";
+import { wallClockMs } from "../clocks.ts";
 import { sandboxContext } from "../sandbox_context.ts";
 import { headersOf } from "./server_fetch.ts";
 
@@ -52,7 +53,7 @@ function serverError(error: unknown): Response {
     sandbox?.hasEnded === false && ["AssertionError", "ReferenceError"].includes(Object(error).name)
   ) {
     sandbox.live.warnings.add(
-      "error in Deno.serve",
+      "handler-error",
       `Seed ${sandbox.live.scenario.seed} has an error that Deno.serve has only answered with 500: ${error}`,
     );
   }
@@ -123,7 +124,10 @@ async function send({ status, headers, body }: Response, reply: ServerResponse):
   reply.statusCode = status;
   // Keep `node:http` from adding its own `connection` header, and a `date` from the real clock.
   reply.removeHeader("connection");
-  if (!headers.has("date")) reply.setHeader("date", new Date().toUTCString());
+  const sandbox = sandboxContext.getStore();
+  if (sandbox !== undefined && !headers.has("date")) {
+    reply.setHeader("date", new Date(wallClockMs(sandbox)).toUTCString());
+  }
   for (const [name, value] of headers) reply.appendHeader(name, value);
   if (body === null) return sendWhole(new Uint8Array(), reply);
 

@@ -130,7 +130,7 @@ const UPGRADE: ProxyHandler<Real> = {
       `Seed ${sandbox.live.scenario.seed} has called Deno.upgradeWebSocket, which cannot ` +
       "work in memory. Test that route outside a run";
     // Warn as well as throw, because the server would turn the error into a mere status 500.
-    sandbox.live.warnings.add("upgradeWebSocket", why);
+    sandbox.live.warnings.add("websocket", why);
     throw new Deno.errors.NotSupported(why);
   },
 };

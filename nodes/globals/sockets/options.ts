@@ -34,8 +34,9 @@ export function warnOfOptions(sandbox: Sandbox, call: keyof typeof IGNORED, give
   for (const [name, why] of Object.entries(IGNORED[call])) {
     if (!Reflect.get(given, name)) continue;
     warnings.add(
-      `option ${name} of ${call}`,
+      "ignored-option",
       `Seed ${seed} ignores the option ${name} of ${call}: in a run, ${why}. Leave it out in this test`,
+      `${name} of ${call}`,
     );
   }
 }

@@ -34,9 +34,10 @@ function endWithProcess(sandbox: Sandbox, close: () => void): () => void {
 function warnOfPort({ live, realWork }: Sandbox, call: string, advice: string): void {
   realWork.hasRealSockets = true;
   live.warnings.add(
-    `port of ${call}`,
+    "real-port",
     `Seed ${live.scenario.seed} has opened a real port, as ${call} cannot work in memory. What arrives ` +
       `there has no virtual time and no faults, and the run's fetch does not reach it. ${advice}`,
+    call,
   );
 }
 

@@ -30,9 +30,10 @@ export function refusalOf(address: string): Error | null {
     // Servers that runs start share one warning, because each run may get a different port.
     const isOwn = realPorts.get(Number(address.replace(/^(localhost|127\.0\.0\.1|\[::1\]):/, "")));
     warnings.add(
-      isOwn ? "own server" : `socket ${address}`,
+      "real-socket",
       `Seed ${seed} has used a real socket to ${address}. What happens there is real: it has no virtual ` +
         `time and no faults, and its own calls go out. ${advice}. realSockets: "fail" forbids such sockets`,
+      isOwn ? "own server" : address,
     );
     return null;
   }

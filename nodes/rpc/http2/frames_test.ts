@@ -18,12 +18,15 @@ Deno.test("a frame has the layout of RFC 9113, section 4.1", () => {
 });
 
 Deno.test("frames are found however the bytes arrive, in a buffer that is used again", () => {
-  const frame = fc.record({
-    type: fc.nat(255),
-    flags: fc.nat(255),
-    stream: fc.nat(),
-    payload: fc.uint8Array({ maxLength: 300, size: "max" }),
-  }, { noNullPrototype: true });
+  const frame = fc.record(
+    {
+      type: fc.nat(255),
+      flags: fc.nat(255),
+      stream: fc.nat(),
+      payload: fc.uint8Array({ maxLength: 300, size: "max" }),
+    },
+    { noNullPrototype: true },
+  );
   const lengths = fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1 });
   fc.assert(fc.property(fc.array(frame), fc.oneof(lengths, fc.constant([1])), (frames, lengths) => {
     const bytes = new Uint8Array(10_000);

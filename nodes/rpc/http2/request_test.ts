@@ -28,17 +28,20 @@ function post(port: number, body: readonly Uint8Array[], untilGoAway = false): P
   let response = { status: 0, headers: new Map() as HeaderMap };
   const url = new URL(`http://127.0.0.1:${port}/path`);
   const { promise, resolve, reject } = Promise.withResolvers<Outcome>();
-  const request = new Http2Request({ url, ca: undefined, headers: new Map([["x-a", "b"]]) }, {
-    onOpen: () => send(),
-    onWritten: () => {},
-    onResponse: (status, headers) => response = { status, headers },
-    onData: (data) => pieces.push(new Uint8Array(data)),
-    onGoAway: () => request.endBody(),
-    onEnd: (error, isRefused) => {
-      const reason = error === null ? null : (error as Error).message;
-      resolve({ ...response, body: Buffer.concat(pieces), error: reason, isRefused });
+  const request = new Http2Request(
+    { url, ca: undefined, headers: new Map([["x-a", "b"]]) },
+    {
+      onOpen: () => send(),
+      onWritten: () => {},
+      onResponse: (status, headers) => response = { status, headers },
+      onData: (data) => pieces.push(new Uint8Array(data)),
+      onGoAway: () => request.endBody(),
+      onEnd: (error, isRefused) => {
+        const reason = error === null ? null : (error as Error).message;
+        resolve({ ...response, body: Buffer.concat(pieces), error: reason, isRefused });
+      },
     },
-  });
+  );
   function send() {
     request.write(body);
     if (!untilGoAway) request.endBody();

@@ -122,11 +122,10 @@ for (const [bytes, canShrink] of [[2_000, true], [500_000, true], [500_000, fals
         database.exec("PRAGMA auto_vacuum = NONE; VACUUM");
         database.close();
         store = await open({ location });
-        assert.deepEqual([store.dataId, store.incarnation, store.opening.writes], [
-          dataId,
-          2,
-          writes,
-        ]);
+        assert.deepEqual(
+          [store.dataId, store.incarnation, store.opening.writes],
+          [dataId, 2, writes],
+        );
       }
       await Promise.all(keys.map((key) => store.delete(key, positionOf(key))));
       await rest(store);
