@@ -20,6 +20,7 @@ import type { Processes } from "./processes/processes.ts";
 import { IN_DOUBT, membersOf, whyNotServing, whyUnsettled } from "./settling.ts";
 import { SimulatedHost, urlOf } from "./simulated_host.ts";
 import type { Sandbox } from "./sandbox.ts";
+import { recordCondition } from "./verdict/conditions.ts";
 
 type SimulatedClientOptions = Partial<Omit<ClientOptions, "fetch" | "ca">>;
 
@@ -84,6 +85,11 @@ export interface Cluster {
   sleep(ms: number): Promise<void>;
   /** Returns a number like `Math.random`, but the run's seed determines it. */
   random(): number;
+  /**
+   * Records whether the test has reached a case that it is meant to check. `fuzz` fails if the
+   * condition was true in no seed, and its result counts the seeds in which it was.
+   */
+  sometimes(label: string, condition: unknown): void;
   /** Returns the ids of the N nodes that own the key, in the order of its preference list. */
   owners(key: string): string[];
   status(id: string): NodeStatus;
@@ -370,6 +376,7 @@ export function clusterOf(
     },
     sleep,
     random: () => random.float(),
+    sometimes: (...args) => recordCondition(main, args),
     owners(key) {
       if (typeof key === "string") return [...world.ring.primariesOfKey(key)];
       throw new TypeError(`a key must be a string: it is ${typeof key}`);

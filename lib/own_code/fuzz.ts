@@ -11,6 +11,7 @@ import { firstDifference } from "./request_lines.ts";
 import { fieldsOf, readSetting, withSeed } from "./setting.ts";
 import type { HistoryEntry, SimulateOptions } from "./simulate.ts";
 import { type Program, runTrial, type Trial } from "./trial.ts";
+import { requireReached } from "./verdict/conditions.ts";
 import { verdictOf } from "./verdict/strict.ts";
 import { Tally } from "./verdict/tally.ts";
 
@@ -44,6 +45,8 @@ export interface FuzzResult {
   readonly unfaulted: number;
   /** Reasons why this pass may prove little. Each was also printed with `console.warn`. */
   readonly warnings: readonly string[];
+  /** For each label of `cluster.sometimes`, the number of seeds in which its condition was true. */
+  readonly sometimes: Readonly<Record<string, number>>;
   /** The number of faults that were drawn, summed over all seeds. */
   readonly faults: number;
   /** The number of client requests by outcome, summed over all seeds. */
@@ -150,5 +153,9 @@ export async function fuzzOn(
     warnings.add("time-limit", `Only ${share} seeds ran within timeLimitMs`);
   }
   tally.warn(warnings, kinds.length > 0);
-  return { seeds, unproven, unfaulted, faults, operations, warnings: await verdictOf(common) };
+  const sometimes = Object.fromEntries(tally.conditions);
+  // One seed is the replay of a failure, and need not reach every case.
+  if (wanted > 1) requireReached(sometimes, seeds);
+  const counts = { seeds, unproven, unfaulted, faults, operations, sometimes };
+  return { ...counts, warnings: await verdictOf(common) };
 }

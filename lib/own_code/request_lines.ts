@@ -2,7 +2,14 @@
 import { US_PER_MS } from "../faults/link_rules.ts";
 import { isWrite, type Operation } from "../simulation/workload/history.ts";
 import { operationsOf } from "../simulation/scenario/script.ts";
-import { formatBytes, formatCount, formatSpan, plural, shorten } from "../text/format.ts";
+import { formatBytes, formatCount, formatSpan, plural } from "../text/format.ts";
+import {
+  errorLines,
+  exchangeLines,
+  senderOf,
+  shown,
+  type TimedLine,
+} from "./exchanges/exchange_lines.ts";
 import type { Trial } from "./trial.ts";
 
 type Requests = Pick<Trial<unknown>, "operations" | "scenario" | "aborted" | "senders" | "tookMs">;
@@ -28,8 +35,38 @@ const TEXT_LENGTH_MAX = 100;
  */
 const JITTER_MS = 10;
 
-/** Returns lines for the requests that most likely explain an error with the given message. */
-export function requestLines(trial: Requests, message: string): string[] {
+/**
+ * Returns lines for what most likely explains an error with the given message, in the order of
+ * time: requests to the store, exchanges with the user's own servers, and errors of their code.
+ */
+export function requestLines(
+  trial: Requests & Pick<Trial<unknown>, "http">,
+  message: string,
+): string[] {
+  const { operations, http } = trial;
+  const [ofStore, ofServers] = [storeLines(trial, message), exchangeLines(http, message)];
+  const lines = [...ofServers, ...ofStore, ...errorLines(http)].sort((a, b) => a.atUs - b.atUs);
+  if (lines.length === 0) return [];
+  const requests = shareOf(ofStore, operations.length);
+  const head = ofServers.length === 0
+    ? requests
+    : `${requests} to the store, and ${shareOf(ofServers, http.exchanges.length)} to your servers`;
+  return [
+    `${head.replace(/^i/, "I")}:`,
+    ...lines.map(({ atUs, text, count, lastAtUs }) =>
+      `  ${timeOf(atUs)}: ${text}` +
+      (count === 1 ? "" : ` (${formatCount(count)} times until ${timeOf(lastAtUs)})`)
+    ),
+  ];
+}
+
+/** Says how many of all requests the lines show, as in "its 3 requests" or "3 of its 9 requests". */
+function shareOf(lines: readonly TimedLine[], all: number): string {
+  const count = lines.reduce((sum, each) => sum + each.count, 0);
+  return `${count === all ? "" : `${formatCount(count)} of `}its ${plural(all, "request")}`;
+}
+
+function storeLines(trial: Requests, message: string): TimedLine[] {
   const { operations } = trial;
   const isUnusual = ({ id, outcome, returned }: Operation): boolean =>
     outcome !== "ok" || returned.length > 1 || trial.aborted.has(id);
@@ -54,18 +91,12 @@ export function requestLines(trial: Requests, message: string): string[] {
     ...ranked.filter(({ last }) => lastWrites.get(last.key) === last).slice(0, LAST_WRITES_MAX),
     ...ranked,
   ]);
-  const shown = [...chosen].slice(0, LINES_MAX).sort((a, b) => a.first.id - b.first.id);
-  const shownCount = shown.reduce((sum, { count }) => sum + count, 0);
-  if (shownCount === 0) return [];
-  return [
-    shownCount === operations.length
-      ? `Its ${plural(shownCount, "request")}:`
-      : `${formatCount(shownCount)} of its ${formatCount(operations.length)} requests:`,
-    ...shown.map(({ first, last, count }) =>
-      `  ${lineOf(first, trial, TEXT_LENGTH_MAX)}` +
-      (count === 1 ? "" : ` (${formatCount(count)} times until ${timeOf(last)})`)
-    ),
-  ];
+  return [...chosen].slice(0, LINES_MAX).map(({ first, last, count }) => ({
+    atUs: first.startedAt,
+    text: textOf(first, trial, TEXT_LENGTH_MAX),
+    count,
+    lastAtUs: last.startedAt,
+  }));
 }
 
 function groupRequests(trial: Requests): RequestGroup[] {
@@ -96,7 +127,9 @@ export function firstDifference(first: Requests, second: Requests): string[] | n
   const lineAt = (trial: Requests, i: number, lengthMax: number): string =>
     trial.operations[i] === undefined
       ? "no request"
-      : lineOf(trial.operations[i], trial, lengthMax);
+      : `${timeOf(trial.operations[i].startedAt)}: ${
+        textOf(trial.operations[i], trial, lengthMax)
+      }`;
   for (let i = 0; i < Math.max(first.operations.length, second.operations.length); i++) {
     const isSame = first.operations[i]?.startedAt === second.operations[i]?.startedAt &&
       operationsOf(first.scenario)[i]?.valueBase64 ===
@@ -112,14 +145,13 @@ export function firstDifference(first: Requests, second: Requests): string[] | n
   return [`The runs took ${first.tookMs} ms and ${second.tookMs} ms.`];
 }
 
-function timeOf({ startedAt }: Operation): string {
-  return formatSpan(startedAt / US_PER_MS);
+function timeOf(us: number): string {
+  return formatSpan(us / US_PER_MS);
 }
 
-function lineOf(operation: Operation, trial: Requests, lengthMax: number): string {
-  const sender = trial.senders.get(operation.id);
-  const route = sender === undefined ? operation.node : `[${sender}] ${operation.node}`;
-  return `${timeOf(operation)}: ${route} ${describeRequest(operation, trial, lengthMax)}`;
+function textOf(operation: Operation, trial: Requests, lengthMax: number): string {
+  const sender = senderOf(trial.senders.get(operation.id));
+  return `${sender}${operation.node} ${describeRequest(operation, trial, lengthMax)}`;
 }
 
 function describeRequest(
@@ -128,17 +160,17 @@ function describeRequest(
   lengthMax: number,
 ): string {
   const { id, kind, key, outcome, reason, returned, contextFrom } = operation;
-  const shown = (text: string): string => shorten(text, lengthMax).replace(/\p{Cc}/gu, "·");
+  const short = (text: string): string => shown(text, lengthMax);
   const valueOf = (put: number): string => {
     const { value, valueBase64 = "" } = operationsOf(scenario)[put - 1] ?? {};
-    return value === undefined ? formatBytes(atob(valueBase64).length) : shown(value || '""');
+    return value === undefined ? formatBytes(atob(valueBase64).length) : short(value || '""');
   };
   const asked = kind === "put"
-    ? `put ${shown(key)} = ${valueOf(id)}${contextFrom === 0 ? " without context" : ""}`
-    : `${kind} ${shown(key)}${kind === "list" ? "*" : ""}`;
+    ? `put ${short(key)} = ${valueOf(id)}${contextFrom === 0 ? " without context" : ""}`
+    : `${kind} ${short(key)}${kind === "list" ? "*" : ""}`;
   const pagesNote = operation.listed?.next ? " (more pages follow)" : "";
   const found = kind === "list"
-    ? shown(operation.listed?.keys.join(", ") || "no key") + pagesNote
+    ? short(operation.listed?.keys.join(", ") || "no key") + pagesNote
     : returned.map(valueOf).join(" and ") || "absent";
   const abortNote = aborted.has(id) ? ", but the caller had aborted" : "";
   const answer = (isWrite(operation) ? "ok" : found) + abortNote;

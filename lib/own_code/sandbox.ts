@@ -10,6 +10,7 @@ import { type AmbientRun, routerOf } from "../client/ambient.ts";
 import type { ClientHost } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
 import { SeededRandom } from "../random/seeded.ts";
+import { ExchangeLog } from "./exchanges/exchange_log.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
 import { RealWork } from "./real_work.ts";
 import type { SimulatedAnswer } from "./simulated_answers.ts";
@@ -20,6 +21,10 @@ import { nodeOf, SimulatedHost } from "./simulated_host.ts";
  * What a server has done: it has listened, got a connection, or answered with a status below 500.
  */
 export type ServerUse = "listened" | "asked" | "served";
+
+export function serverName(process: string, place: string): string {
+  return `process ${process} at ${place}`;
+}
 
 export type Host = Pick<SimulatedHost, Exclude<keyof ClientHost, "mayResend">>;
 
@@ -61,6 +66,10 @@ export class Sandbox implements AmbientRun {
   readonly starting = new Set<string>();
   /** What each server of a process has done, by a name such as "process shop at localhost:3000". */
   readonly servers = new Map<string, Set<ServerUse>>();
+  /** The HTTP exchanges with the user's servers. All sandboxes of a run share the log. */
+  readonly http: ExchangeLog;
+  /** For each label of `cluster.sometimes`, true if its condition has been true in this run. */
+  readonly conditions = new Map<string, boolean>();
   /** The program's first error, including one from background work. Null if there was none. */
   failure: { readonly error: unknown } | null = null;
   /** The queue of work that takes real time. All sandboxes of a run share it. */
@@ -85,6 +94,7 @@ export class Sandbox implements AmbientRun {
   ) {
     this.main = main ?? this;
     this.realWork = main?.realWork ?? new RealWork(live);
+    this.http = main?.http ?? new ExchangeLog(live);
     this.root = SeededRandom.from(live.scenario.seed).child(stream);
     this.numbers = this.root.child("numbers");
     this.bytes = this.root.child("bytes");

@@ -6,6 +6,7 @@ import type { Scenario } from "../simulation/scenario/scenario.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import { type Cluster, clusterOf } from "./cluster.ts";
 import { type AnchoredFault, type Draw, DrawnFaults } from "./drawn_faults.ts";
+import type { ExchangeLog } from "./exchanges/exchange_log.ts";
 import { Processes } from "./processes/processes.ts";
 import type { Setting } from "./setting.ts";
 import { SharedClientState } from "./shared_client_state.ts";
@@ -45,6 +46,9 @@ export interface Trial<T> {
   readonly afterFaults: AfterFaults | null;
   /** What each server of a process has done, by the server's name. */
   readonly servers: ReadonlyMap<string, ReadonlySet<ServerUse>>;
+  readonly http: ExchangeLog;
+  /** For each label of `cluster.sometimes`, true if its condition has been true. */
+  readonly conditions: ReadonlyMap<string, boolean>;
   /** True if the program has read the date, which in a run lies in 2025. */
   readonly hasReadDate: boolean;
   /** Holds the first race with real work. `race` may be set after the run, when that work ends. */
@@ -140,6 +144,8 @@ export async function runTrial<T>(
     processFaults: processes.declared.flatMap(({ faults }) => faults.begun),
     afterFaults: live.afterFaults,
     servers: sandbox.servers,
+    http: sandbox.http,
+    conditions: sandbox.conditions,
     hasReadDate: sandbox.hasReadDate,
     realWork: sandbox.realWork,
     drawn: drawn.scheduled,

@@ -13,6 +13,7 @@ export const WARNING_CODES = [
   "restart-loop",
   "unused-server",
   "failing-server",
+  "failing-route",
   "handler-error",
   "returned-false",
   "time-limit",

@@ -93,10 +93,13 @@ Deno.test("fuzz: a server that fails every request is warned of, and so is an as
   const failing = /^The server of process shop at \S+ has failed every request[^|]*$/;
   assert.match(await warningsOf(() => answer(500)), failing);
   assert.match(await warningsOf(() => Deno.exit(1)), failing);
-  assert.equal(await warningsOf(({ method }) => answer(method === "GET" ? 404 : 503)), "");
+  assert.match(
+    await warningsOf(({ method }) => answer(method === "GET" ? 404 : 503)),
+    /^The route PUT \/ of process shop [^|]*$/,
+  );
   assert.match(
     await warningsOf(({ method }) => assert.equal(method, "GET", "no get") ?? answer(200)),
-    /^Seed 1 .* Deno.serve .*: no get[^|]*$/,
+    /^Seed 1 .* Deno.serve .*: no get[^|]*\|The route PUT [^|]*$/,
   );
 });
 

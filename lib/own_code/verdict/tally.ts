@@ -1,9 +1,10 @@
 /** Counts what the passing seeds of `fuzz` have exercised, and warns if they have tested little. */
 import { isWrite } from "../../simulation/workload/history.ts";
 import { formatCount, plural } from "../../text/format.ts";
-import type { ServerUse } from "../sandbox.ts";
+import { serverName, type ServerUse } from "../sandbox.ts";
 import type { Trial } from "../trial.ts";
 import type { Warnings } from "../warnings.ts";
+import { Routes } from "./routes.ts";
 import { isFaulted, testsAfterFaults } from "./unfaulted.ts";
 
 const NO_REQUEST = "No request has reached the cluster: give your application cluster.urls";
@@ -23,6 +24,9 @@ export class Tally {
   unproven = 0;
   faults = 0;
   readonly operations = { total: 0, ok: 0, failed: 0, indeterminate: 0 };
+  /** For each label of `cluster.sometimes`, the number of seeds in which it was true. */
+  readonly conditions = new Map<string, number>();
+  private readonly routes = new Routes();
   /** The number of seeds in which no fault hit a request or a process of the user's function. */
   private withoutFaults = 0;
   /** The number of seeds in which faults seem to have hit only the writing of a fixture. */
@@ -67,6 +71,10 @@ export class Tally {
       const known = servers.get(name) ?? { seeds: 0, uses };
       servers.set(name, { seeds: known.seeds + 1, uses: new Set([...known.uses, ...uses]) });
     }
+    for (const [label, isTrue] of trial.conditions) {
+      this.conditions.set(label, (this.conditions.get(label) ?? 0) + Number(isTrue));
+    }
+    this.routes.add(trial.http);
     if (!hasWritten(trial)) this.unproven++;
     if (!isFaulted(trial)) this.withoutFaults++;
     else if (testsAfterFaults(trial)) this.fixtureOnly++;
@@ -117,15 +125,18 @@ export class Tally {
         name,
       );
     }
+    const failing = new Set<string>();
     for (const [server, { seeds, uses }] of this.servers) {
       // Only warn of a server that most seeds had. A server on a random port has a new name in each
       // seed, and in a single seed a crash may keep the client from reaching it.
       if (uses.has("served") || seeds <= this.seeds / 2) continue;
-      if (unused.some((name) => server.startsWith(`process ${name} at `))) continue;
+      if (unused.some((name) => server.startsWith(serverName(name, "")))) continue;
+      failing.add(server);
       const head = `The server of ${server}`;
       if (uses.has("asked")) warnings.add("failing-server", `${head} ${NEVER_SERVED}`, server);
       else warnings.add("unused-server", `${head} ${NEVER_ASKED}`, server);
     }
+    this.routes.warn(warnings, this.seeds, failing);
   }
 }
 

@@ -29,6 +29,14 @@ export interface Route {
   readonly latencyMs: number | null;
 }
 
+/** Is told of the bytes that pass one end of a connection. */
+interface Tap {
+  /** The socket has written the bytes. A pause or a crash may still keep them from leaving. */
+  onWritten?(bytes: Buffer): void;
+  onSent?(bytes: Buffer): void;
+  onReceived?(bytes: Buffer): void;
+}
+
 /** The flow-control window: a writer blocks while its peer has more unread bytes than this. */
 const WINDOW_BYTES = 1 << 20;
 /** The value by which a handle's `shutdown` tells the socket that it has finished at once. */
@@ -47,6 +55,7 @@ export class MemoryHandle {
   reading = false;
   bytesRead = 0;
   bytesWritten = 0;
+  tap: Tap = {};
   /** Disposes of the socket after the sandbox that owns it has ended. */
   onAbandoned: (socket: InnerSocket) => void = discard;
   readonly #socket: InnerSocket;
@@ -137,7 +146,11 @@ export class MemoryHandle {
     const bytes = Buffer.concat(chunks);
     const peer = this.#peer as MemoryHandle;
     this.bytesWritten += bytes.length;
-    this.#pass(true, () => this.afterLatency(() => peer.#receive(bytes)));
+    this.tap.onWritten?.(bytes);
+    this.#pass(true, () => {
+      this.tap.onSent?.(bytes);
+      this.afterLatency(() => peer.#receive(bytes));
+    });
     peer.#unreadBytes += bytes.length;
     if (peer.#unreadBytes > WINDOW_BYTES) this.#blockedWrite = done;
     else if (!this.#owner.hasEnded) done();
@@ -207,6 +220,7 @@ export class MemoryHandle {
     this.#pass(false, () => {
       if (this.#isClosed) return;
       this.bytesRead += bytes.length;
+      this.tap.onReceived?.(bytes);
       this.touch();
       this.#scope(() => {
         this.reading = this.#socket.push(bytes);

@@ -5,7 +5,6 @@ import { routeClients } from "./clients.ts";
 import { routeDenoServe } from "./deno_serve.ts";
 import { watchOtherServers } from "./real_servers.ts";
 import { watchOtherSockets } from "./real_sockets.ts";
-import { watchAnswers } from "./server_use.ts";
 import { routeServers } from "./servers.ts";
 import { routeUndici } from "./undici.ts";
 
@@ -14,7 +13,6 @@ export function routeSockets(): void {
   routeServers();
   routeDenoServe();
   routeUndici();
-  watchAnswers();
   watchOtherServers();
   watchOtherSockets();
 }

@@ -1,19 +1,20 @@
-/** Records whether the servers of processes were used, so that `fuzz` can warn of untested ones. */
+/**
+ * Records how the user's servers are used, so that `fuzz` can warn of untested ones, and can list
+ * their exchanges in the report of a failure.
+ */
+import type { Buffer } from "node:buffer";
 import http from "node:http";
 import type { Server, Socket } from "node:net";
-import type { Sandbox, ServerUse } from "../../../lib/own_code/sandbox.ts";
-import { wrap } from "../routing.ts";
-
-const SERVER_ERROR = 500;
-
-/** For each accepted connection, a callback that records that its server gave a good answer. */
-const recorders = new WeakMap<Socket, () => void>();
+import { KEPT_MAX, SERVER_ERROR } from "../../../lib/own_code/exchanges/exchange_log.ts";
+import { type Sandbox, serverName, type ServerUse } from "../../../lib/own_code/sandbox.ts";
+import { watchLoggedErrors } from "../logged_errors.ts";
+import { handleOf, type MemoryHandle } from "./memory_handle.ts";
 
 /** Records what the server at `place` has done. The record covers all starts of its process. */
 export function noteServer(sandbox: Sandbox, place: string, use: ServerUse): void {
   if (sandbox.processName === undefined) return;
   const { servers } = sandbox.main;
-  const name = `process ${sandbox.processName} at ${place}`;
+  const name = serverName(sandbox.processName, place);
   servers.set(name, (servers.get(name) ?? new Set<ServerUse>()).add(use));
 }
 
@@ -21,24 +22,33 @@ export function noteServer(sandbox: Sandbox, place: string, use: ServerUse): voi
  * Records that a server has accepted a connection. Only for plain HTTP can a good answer be told
  * from a bad one, so any other server counts as having served as soon as a client connects.
  */
-export function noteClient(sandbox: Sandbox, place: string, server: Server, socket: Socket): void {
-  const isPlain = server instanceof http.Server &&
-    server.listenerCount("upgrade") + server.listenerCount("connect") === 0;
+export function noteClient(
+  sandbox: Sandbox,
+  place: string,
+  server: Server,
+  [client, socket]: readonly [MemoryHandle, Socket],
+): void {
+  const isHttp = server instanceof http.Server;
+  const isPlain = isHttp && server.listenerCount("upgrade") + server.listenerCount("connect") === 0;
   noteServer(sandbox, place, isPlain ? "asked" : "served");
-  recorders.set(socket, () => {
-    if (!sandbox.hasEnded) noteServer(sandbox, place, "served");
-  });
+  const handle = handleOf(socket);
+  if (!isHttp || handle === undefined) return;
+  watchLoggedErrors(sandbox.main);
+  const log = sandbox.http.watch({ servingProcess: sandbox.processName, address: place });
+  client.tap = {
+    // A pool may hand the connection from one process to another, so the caller is read each time.
+    onSent: (bytes) => log.onRequestSent(client.owner.processName, beginningOf(bytes)),
+    onReceived: ({ length }) => log.onAnswerReceived(length),
+  };
+  handle.tap = {
+    onWritten(bytes) {
+      if (sandbox.hasEnded) return;
+      const status = log.onAnswerWritten(beginningOf(bytes), bytes.length);
+      if (status !== null && status < SERVER_ERROR) noteServer(sandbox, place, "served");
+    },
+  };
 }
 
-/**
- * Watches the status of every HTTP response. A listener for "request" would not work, because
- * libraries count and replace those listeners.
- */
-export function watchAnswers(): void {
-  wrap(http.ServerResponse.prototype, "_storeHeader", {
-    apply(real, reply: http.ServerResponse, args) {
-      if (reply.statusCode < SERVER_ERROR) recorders.get(reply.req?.socket)?.();
-      return Reflect.apply(real, reply, args);
-    },
-  });
+function beginningOf(bytes: Buffer): string {
+  return bytes.toString("utf8", 0, KEPT_MAX);
 }

@@ -115,7 +115,7 @@ class Listener {
     if (this.#owner === null) return false;
     const owner = this.#owner;
     const socket = accept(this.#server, owner, client);
-    noteClient(owner, this.#key, this.#server, socket);
+    noteClient(owner, this.#key, this.#server, [client, socket]);
     return this.isOpen;
   }
 

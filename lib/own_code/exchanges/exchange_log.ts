@@ -1,0 +1,127 @@
+/**
+ * Records the HTTP *exchanges* with the user's own servers, each a request and its answer, and the
+ * errors that their code reports. The exchanges are read from the bytes of each connection, so it
+ * does not matter which framework or client made them.
+ */
+import type { LiveRun } from "../live_run.ts";
+
+interface ServerEnd {
+  /** The server's process, or undefined if it runs in the user's function. */
+  readonly servingProcess: string | undefined;
+  /** The server's address, such as "localhost:3000". */
+  readonly address: string;
+}
+
+export interface Exchange extends ServerEnd {
+  readonly callingProcess: string | undefined;
+  readonly atUs: number;
+  readonly method: string;
+  /** The path and the query. */
+  readonly target: string;
+  /** The beginning of the request as it was sent, with its head. */
+  request: string;
+  /** The beginning of the answer, likewise. */
+  answer: string;
+  /** The answer's status, or null if the server has not answered. */
+  status: number | null;
+  answeredAtUs: number;
+  /** The bytes of the answer that the server has written and the caller has not received. */
+  bytesUnreceived: number;
+}
+
+export interface ReportedError {
+  readonly atUs: number;
+  readonly process: string | undefined;
+  /** The error's name and the first line of its message. */
+  readonly text: string;
+}
+
+/** The most characters that are kept of a request or an answer: a usual head, and some body. */
+export const KEPT_MAX = 2_048;
+export const SERVER_ERROR = 500;
+
+const REQUEST_LINE = /^([A-Z-]+) (\S+) HTTP\/1\.[01]\r\n/;
+const STATUS_LINE = /^HTTP\/1\.[01] (\d{3})/;
+/** Matches the answers that only announce a later one, such as "100 Continue". */
+const INTERIM = /^(HTTP\/1\.1 10[^1][^]*?\r\n\r\n)+/;
+
+export class ExchangeLog {
+  readonly exchanges: Exchange[] = [];
+  readonly errors: ReportedError[] = [];
+
+  constructor(private readonly live: LiveRun) {}
+
+  get nowUs(): number {
+    return this.live.world.now;
+  }
+
+  watch(server: ServerEnd): ConnectionLog {
+    return new ConnectionLog(this, server);
+  }
+
+  /** Records an error, unless it was just recorded: one error is often both thrown and logged. */
+  addError(process: string | undefined, text: string): void {
+    const last = this.errors.at(-1);
+    if (last?.atUs === this.nowUs && last.process === process && last.text === text) return;
+    this.errors.push({ atUs: this.nowUs, process, text });
+  }
+}
+
+/** Follows one connection. Each `text` is the beginning of what one end has written in one go. */
+class ConnectionLog {
+  private readonly unanswered: Exchange[] = [];
+  private asking: Exchange | undefined;
+  private answering: Exchange | undefined;
+
+  constructor(private readonly log: ExchangeLog, private readonly server: ServerEnd) {}
+
+  onRequestSent(callingProcess: string | undefined, text: string): void {
+    const [, method, target] = REQUEST_LINE.exec(text) ?? [];
+    if (method !== undefined && target !== undefined) {
+      const open = { request: "", answer: "", status: null, answeredAtUs: 0, bytesUnreceived: 0 };
+      this.asking = {
+        ...this.server,
+        callingProcess,
+        atUs: this.log.nowUs,
+        method,
+        target,
+        ...open,
+      };
+      this.unanswered.push(this.asking);
+      this.log.exchanges.push(this.asking);
+    }
+    if (this.asking && this.asking.request.length < KEPT_MAX) this.asking.request += text;
+  }
+
+  /** Returns the status if the text begins an answer, and otherwise null. */
+  onAnswerWritten(written: string, bytes: number): number | null {
+    const text = written.replace(INTERIM, "");
+    const status = Number(STATUS_LINE.exec(text)?.[1]) || null;
+    if (status !== null) {
+      this.answering = this.unanswered.shift();
+      if (this.answering) Object.assign(this.answering, { status, answeredAtUs: this.log.nowUs });
+    }
+    if (this.answering === undefined) return status;
+    if (this.answering.answer.length < KEPT_MAX) this.answering.answer += text;
+    this.answering.bytesUnreceived += bytes;
+    return status;
+  }
+
+  onAnswerReceived(bytes: number): void {
+    if (this.answering) this.answering.bytesUnreceived -= bytes;
+  }
+}
+
+/**
+ * Returns the beginning of the body of a request or an answer as one line of text, or "" if the body
+ * is empty or no text. Of an error page in HTML, as Express sends it, it returns only the error.
+ */
+export function bodyOf(message: string): string {
+  const [, head = "", rest = ""] = /^([^]*?)\r\n\r\n([^]*)/.exec(message) ?? [];
+  const isChunked = /^transfer-encoding: *chunked/im.test(head);
+  const body = isChunked ? rest.replace(/(^|\r\n)[\da-f]+\r\n(\r\n$)?|\r\n$/gi, "") : rest;
+  if (/^content-encoding:/im.test(head) || /[\0\ufffd]/.test(body.slice(0, 100))) return "";
+  const [, error] = /^<!DOCTYPE html>[^]*<pre>(.*?)</.exec(body) ?? [];
+  const text = error?.replace(/&#(\d+);/g, (_, code) => String.fromCharCode(code)) ?? body;
+  return text.replace(/\s+/g, " ").trim();
+}

@@ -1,0 +1,198 @@
+/** Tests what `fuzz` says that a test has reached: routes, conditions, and the report's exchanges. */
+import "./mod.ts";
+import assert from "node:assert/strict";
+import http from "node:http";
+import net from "node:net";
+import { fuzz, simulate } from "../client/simulation.ts";
+
+const CALM = { seeds: 4, nodes: 1, kinds: [] };
+const SHOP = "http://localhost:3000";
+const errorOf = (call) => call.then(() => assert.fail("passed"), (error) => error);
+const statusOf = (path, init) => fetch(SHOP + path, init).then(({ status }) => status, () => 0);
+
+/** Serves the handler's status and body. It logs an error and answers 500, as frameworks do. */
+const serve = (handler) =>
+  http.createServer(async (request, response) => {
+    try {
+      const [status, body] = [await handler(request)].flat();
+      response.writeHead(status).end(body);
+    } catch (error) {
+      console.error(error);
+      response.writeHead(500).end();
+    }
+  }).listen(3000);
+
+function quietly(name, test) {
+  Deno.test(name, async () => {
+    const { error, warn } = console;
+    const stub = () => {};
+    Object.assign(console, { error: stub, warn: stub });
+    try {
+      await test();
+      assert.equal(console.error, stub, "console.error is watched only during a run");
+    } finally {
+      Object.assign(console, { error, warn });
+    }
+  });
+}
+
+async function warningsOf(handler, ask, { isInProcess = true, ...options } = {}) {
+  const { warnings } = await fuzz({ ...CALM, ...options }, async (cluster) => {
+    const start = () => serve((request) => request.url === "/" ? 200 : handler(request, cluster));
+    if (isInProcess) cluster.process("shop", start);
+    else start();
+    await statusOf("/");
+    await ask(cluster);
+  });
+  return warnings.join("|");
+}
+
+const throws = () => ({}).baned.push("ann");
+
+quietly("routes: one that always fails is warned of, with its error", async () => {
+  const ask = (cluster) => statusOf(`/bans/u${cluster.random()}/notes?at=x`, { method: "POST" });
+  assert.match(
+    await warningsOf(throws, ask),
+    /^The route POST \/bans\/:id\/notes of process shop was asked in 4 of 4 seeds[^|]*TypeError[^|]*$/,
+  );
+  assert.match(await warningsOf(() => [503, "no quorum"], ask), /failed with: no quorum$/);
+  const hangs = () => statusOf("/bans", { signal: AbortSignal.timeout(50) });
+  assert.match(await warningsOf(() => new Promise(() => {}), hangs), /GET \/bans .* has run$/);
+  const byMethod = ({ method }) => method === "GET" ? 200 : 500;
+  const both = async () => [await statusOf("/a"), await statusOf("/a", { method: "PUT" })];
+  assert.match(await warningsOf(byMethod, both), /^The route PUT \/a [^|]*$/);
+});
+
+quietly("routes: no warning if one seed works, if few ask, or for a mock or a replay", async () => {
+  const ask = () => statusOf("/bans");
+  const rarely = (_, { random }) => random() < 0.3 ? 404 : 500;
+  assert.equal(await warningsOf(rarely, ask, { seeds: 12 }), "");
+  assert.equal(
+    await warningsOf(throws, ({ random }) => random() < 0.3 && ask(), { seeds: 12 }),
+    "",
+  );
+  assert.equal(await warningsOf(throws, ask, { from: 3, seeds: 1 }), "");
+  assert.equal(await warningsOf(throws, ask, { strict: { allow: ["failing-route"] } }), "");
+  assert.equal(await warningsOf(() => 503, ask, { isInProcess: false }), "");
+  assert.match(await warningsOf(throws, ask, { isInProcess: false }), /^The route GET \/bans was/);
+});
+
+quietly("sometimes: the result counts seeds, and not their repeats or calls", async () => {
+  const lows = new Set();
+  let runs = 0;
+  const { sometimes } = await fuzz({ ...CALM, seeds: 10 }, async (cluster) => {
+    runs++;
+    const drawn = cluster.random();
+    if (drawn < 0.5) lows.add(drawn);
+    for (const isLow of [false, drawn < 0.5, drawn < 0.5, false]) cluster.sometimes("low", isLow);
+    await cluster.process("job", () => {}).run(() => cluster.sometimes("__proto__", "yes"));
+  });
+  assert.ok(runs > 10 && lows.size > 0 && lows.size < 10);
+  assert.deepEqual(Object.entries(sometimes), [["low", lows.size], ["__proto__", 10]]);
+});
+
+quietly("sometimes: a condition that is never true fails fuzz, but not a replay", async () => {
+  const run = (cluster) => {
+    cluster.sometimes("paid", true);
+    cluster.sometimes("refunded", false);
+  };
+  const error = await errorOf(fuzz(CALM, run));
+  assert.match(error.message, /^In 4 seeds, cluster.sometimes was never true for:\n- refunded\nSo/);
+  assert.deepEqual(error.sometimes, { paid: 4, refunded: 0 });
+  const replay = await fuzz({ ...CALM, from: 3, seeds: 1, strict: true }, run);
+  assert.deepEqual(replay.sometimes, { paid: 1, refunded: 0 });
+  assert.ok((await simulate({ nodes: 1, strict: true }, run)).ok);
+  // The second run of the first seed does not count.
+  let runs = 0;
+  await assert.rejects(fuzz(CALM, (cluster) => cluster.sometimes("again", ++runs === 2)), /again/);
+});
+
+quietly("sometimes: a condition that would always count as true is refused", async () => {
+  for (const args of [["a", () => false], ["a", Promise.resolve(false)], ["a"], [true, "a"]]) {
+    const swallows = (cluster) => Promise.try(() => cluster.sometimes(...args)).catch(() => {});
+    await assert.rejects(fuzz(CALM, swallows), /sometimes needs a label and a value/);
+  }
+});
+
+/** Returns the lines of the report's requests, without their times. */
+async function reportOf(run, options = {}) {
+  const { message } = await errorOf(fuzz({ ...CALM, ...options }, async (cluster) => {
+    assert.fail(await run(cluster) ?? "wrong");
+  }));
+  return message.split("\n").filter((line) => /^ {2}\d|request.*:$/.test(line))
+    .map((line) => line.replace(/^ {2}[\d.]+ \S+: | until [^)]*/g, ""));
+}
+
+quietly("report: exchanges and handlers' errors stand among the store's requests", async () => {
+  const lines = await reportOf(async (cluster) => {
+    const client = cluster.client();
+    cluster.process("shop", () =>
+      serve(async ({ url }) => {
+        await client.put(url.slice(1), "7");
+        return url === "/bans" ? throws() : [201, "saved\n\u001b[0m"];
+      }));
+    await cluster.process("web", () => {}).run(() =>
+      statusOf("/orders", { method: "POST", body: "tea" })
+    );
+    await statusOf("/bans");
+  });
+  assert.deepEqual(lines, [
+    "Its 2 requests to the store, and its 2 requests to your servers:",
+    "[web] shop POST /orders tea → 201 saved ·[0m",
+    "[shop] n1 put orders = 7 without context → ok",
+    "shop GET /bans → 500",
+    "[shop] n1 put bans = 7 without context → ok",
+    "[shop] error: TypeError: Cannot read properties of undefined (reading 'push')",
+  ]);
+});
+
+quietly("report: an answer that a crash or a timeout has lost is shown as lost", async () => {
+  const lines = await reportOf(async (cluster) => {
+    cluster.process("shop", () =>
+      serve(async ({ url }) => {
+        await cluster.sleep(100);
+        if (url === "/paused") cluster.pause("shop");
+        return 201;
+      }));
+    const paused = statusOf("/paused");
+    const open = cluster.sleep(150).then(() => statusOf("/open"));
+    await cluster.sleep(200);
+    cluster.crash("shop");
+    assert.deepEqual([await paused, await open], [0, 0]);
+  });
+  assert.deepEqual(lines.slice(1), [
+    "shop GET /paused → 201, which did not reach the caller",
+    "shop GET /open → no answer",
+  ]);
+});
+
+quietly("report: of many exchanges, it keeps the named, the failed and the latest", async () => {
+  const lines = await reportOf(async (cluster) => {
+    cluster.process("shop", () => serve(({ url }) => url === "/o5" ? 502 : 200));
+    for (let i = 0; i < 40; i++) await statusOf(`/o${i}`);
+    for (let i = 0; i < 5; i++) await statusOf("/health");
+    return "o2 is lost";
+  });
+  assert.match(lines[0], /and 14 of its 45 requests to your servers:$/);
+  assert.deepEqual(lines.slice(1, 3), ["shop GET /o2 → 200", "shop GET /o5 → 502"]);
+  assert.equal(lines.at(-1), "shop GET /health → 200 (5 times)");
+});
+
+quietly(
+  "report: interim answers and reused connections keep requests and answers paired",
+  async () => {
+    const lines = await reportOf(async (cluster) => {
+      cluster.process("shop", () => serve(({ url }) => [Number(url.slice(1)), new Uint8Array(3)]));
+      const socket = net.connect(3000).resume();
+      socket.write(
+        "PUT /201 HTTP/1.1\r\nhost: a\r\nexpect: 100-continue\r\ncontent-length: 2\r\n\r\n",
+      );
+      await cluster.sleep(50);
+      socket.write("hi");
+      await cluster.sleep(50);
+      socket.write("GET /404 HTTP/1.1\r\nhost: a\r\n\r\n");
+      await cluster.sleep(50);
+    });
+    assert.deepEqual(lines.slice(1), ["shop PUT /201 hi → 201", "shop GET /404 → 404"]);
+  },
+);
