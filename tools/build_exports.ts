@@ -42,6 +42,10 @@ const Set = globalThis.Set.prototype.union ? globalThis.Set : class extends glob
 };
 `;
 
+/** Declares `Symbol.asyncDispose` for a user whose TypeScript is set to a `lib` without it. */
+const ASYNC_DISPOSE =
+  "declare global {\n  interface SymbolConstructor {\n    readonly asyncDispose: unique symbol;\n  }\n}\n";
+
 /**
  * Builds the exports into `outDir`, which it creates. Throws the errors of the bundler and the
  * compiler.
@@ -58,7 +62,7 @@ export async function buildExports(outDir: string): Promise<void> {
     ...await forNode("globals", "nodes/globals/mod.ts"),
     ...typesOf("globals", "export {};\n"),
     ...await forNode("testing", TESTING),
-    ...typesOf("testing", declarationsOf(ownPath(TESTING))),
+    ...typesOf("testing", ASYNC_DISPOSE + declarationsOf(ownPath(TESTING))),
   };
   await Deno.mkdir(outDir, { recursive: true });
   for (const [name, text] of Object.entries(files)) {

@@ -25,6 +25,8 @@ interface Neighbour {
 export function declarationsOf(entry: string, neighbour?: Neighbour): string {
   const program = ts.createProgram([entry, neighbour?.entry ?? entry], {
     target: ts.ScriptTarget.ES2023,
+    // Without the second library, a member named `[Symbol.asyncDispose]` would be left out silently.
+    lib: ["lib.es2023.full.d.ts", "lib.esnext.disposable.d.ts"],
     module: ts.ModuleKind.Preserve,
     allowImportingTsExtensions: true,
     declaration: true,

@@ -37,6 +37,8 @@ export interface TestCluster {
    * again is harmless.
    */
   stop(): Promise<void>;
+  /** Does the same as `stop`, at the end of the block in which `await using` has the cluster. */
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 const OPTIONS = ["nodes", "n", "r", "w"];
@@ -56,6 +58,7 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
       kill: (id) => launcher.order("kill", id),
       restart: (id) => launcher.order("restart", id),
       stop: () => launcher.stop(),
+      [Symbol.asyncDispose]: () => launcher.stop(),
     };
   } catch (error) {
     await launcher.stop();

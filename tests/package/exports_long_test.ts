@@ -263,6 +263,12 @@ function checksTypes(project: string, built: string): void {
     "all_types.ts": importsOfAllTypes(built),
   });
   assert.deepEqual(errorsOf(uses, { ...strict, module: Kind.NodeNext }), []);
+  const disposing = writeFiles(project, {
+    "using.ts": `import { startCluster } from "dynamo-simulator/testing";
+      await using cluster = await startCluster();`,
+  });
+  const lib = ["lib.es2022.full.d.ts", "lib.esnext.disposable.d.ts"];
+  assert.deepEqual(errorsOf(disposing, { ...strict, module: Kind.NodeNext, lib }), []);
 }
 
 /** No test executes every line, so the compiler is used to find built-ins that Node.js 20 lacks. */

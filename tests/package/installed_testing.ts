@@ -49,7 +49,12 @@ const CONTRACT = `${IMPORT}
   await Promise.all([cluster.stop(), cluster.stop()]);
   assert.deepEqual(readdirSync(process.env.TMPDIR), []);
   await assert.rejects(statusOf(0, "/health"));
-  await assert.rejects(cluster.restart("n1"), /has been stopped/);`;
+  await assert.rejects(cluster.restart("n1"), /has been stopped/);
+  {
+    await using disposed = await startCluster({ nodes: 1 });
+    assert.equal((await fetch(disposed.urls[0] + "/health")).status, 200);
+  }
+  assert.deepEqual(readdirSync(process.env.TMPDIR), []);`;
 
 /** Writes the code to a file in the user's project, and starts it. */
 function startProgram(
