@@ -23,7 +23,7 @@ export function whyNotRepeated(first: Trial<unknown>, second: Trial<unknown>): s
   const causes = routerOf() === undefined
     ? "Math.random, Date.now, a real timer, or state from an earlier run. " +
       'import "dynamo-simulator/globals" gives the first three to the seed.'
-    : "state in a module (a counter, a cache, a limiter, nanoid's pool of ids), a file that an earlier run has changed, a real socket, or " +
+    : "state in a module (a counter, a cache, a limiter, a pool of random ids), a file that an earlier run has changed, a real socket, or " +
       "a library that was loaded before dynamo-simulator/globals.";
   return [
     ...firstDifference(first, second) ?? [],

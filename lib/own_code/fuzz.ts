@@ -70,6 +70,9 @@ export interface FuzzError extends Error {
 }
 
 const SEEDS_MAX = 2 ** 32;
+const IF_IN_LIBRARY =
+  "If the state is a library's own, as in nanoid, uuid's v7 or Automerge, waive this warning. A seed " +
+  "alone may then go otherwise than among the others, but the whole test repeats in a new process.";
 
 /**
  * Runs the function once for each seed, under randomly drawn faults. At the first seed in which the
@@ -122,12 +125,15 @@ export async function fuzzOn(
   const repeat = async (trial: Trial<unknown>): Promise<void> => {
     // Only with `dynamo-simulator/globals` can a run be expected to repeat. Without that import,
     // skip the second run: a program may be counting its runs.
-    if (routerOf() === undefined) return;
+    if (routerOf() === undefined || warnings.allows("not-repeatable")) return;
     const { seed } = trial.scenario;
     const again = await passed(seed);
     if (firstDifference(trial, again) === null) return;
     const headline = `Seed ${seed} went otherwise in a second run, so a failure may not repeat.`;
-    warnings.add("not-repeatable", [headline, ...whyNotRepeated(trial, again)].join("\n"));
+    warnings.add(
+      "not-repeatable",
+      [headline, ...whyNotRepeated(trial, again), IF_IN_LIBRARY].join("\n"),
+    );
   };
   let first: Trial<unknown> | undefined;
   if (signal?.aborted) throw signal.reason;

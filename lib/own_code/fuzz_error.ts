@@ -36,6 +36,10 @@ const OVERTAKEN =
 const OTHER_YEAR = "Your code has read the date. Here the year is 2025, but files have real dates.";
 const STARTED_AGAIN =
   "If a process works only when it first starts, look for state in a module, which survives a crash and a run.";
+const REPEATED_OTHERWISE =
+  "A second run of the same seed failed in the same way, but did not send the same requests.";
+const RERUN_ALL =
+  "If that seed alone passes, run the whole test again, unchanged, in a new process.";
 const NOT_SHRUNK = "The search for fewer faults was stopped, so not all of them may be needed.";
 
 /** The progress of `fuzz` through its seeds at the time of the failure. */
@@ -55,9 +59,10 @@ export async function errorOf(
 ): Promise<Error> {
   const { realWork } = first;
   await waitForRace(setting, LATE_MS.failedSearch, () => realWork.race !== null);
-  // After a race with real work, a second run can fail even if no state has leaked. So the seeds
-  // that passed are not used to test for leaked state.
-  const known = realWork.race === null ? search : { ...search, passed: 0 };
+  // After a race with real work, or in a test that is known not to repeat, a second run can fail even
+  // if no state has leaked. So the seeds that passed are not used to test for leaked state.
+  const shouldRepeat = realWork.race === null && !setting.warnings.allows("not-repeatable");
+  const known = shouldRepeat ? search : { ...search, passed: 0 };
   const error = await explainFailure(first, setting, run, known);
   return realWork.race === null ? error : withTextPrepended(error, realWork.race);
 }
@@ -96,14 +101,17 @@ async function explainFailure(
   const runWith = (faults: readonly AnchoredFault[]) => runTrial(setting, run, replayDraw(faults));
   const again = await runWith(anchoredFaultsOf(first));
   const repeats = isRepeatOf(again, first);
-  const trial = repeats ? await shrink(first, runWith, isStopped) : first;
+  // A second run with other random ids sends other requests. If it fails all the same, the faults
+  // can still be shrunk, because each smaller set is kept only after it has failed.
+  const failsAgain = failureSignatureOf(again) === failureSignatureOf(first);
+  const trial = failsAgain ? await shrink(first, runWith, isStopped) : first;
   const isUnfinished = isStopped() && trial.drawn.size > 0;
   // The last runs of shrinking pass. Run the failing case once more, so that the application's
   // latest logs are those of the failure.
-  if (repeats && first.drawn.size > 0) await runWith(anchoredFaultsOf(trial));
+  if (failsAgain && first.drawn.size > 0) await runWith(anchoredFaultsOf(trial));
   // The first seed fails without faults. No passing seed can rule out that a restart or an earlier
   // test left state behind, so the error mentions that cause.
-  const mayBeState = repeats && passed === 0 && trial.drawn.size === 0 &&
+  const mayBeState = repeats && seed === from && trial.drawn.size === 0 &&
     trial.processes.length > 0 && first.realWork.race === null;
   return errorWith(trial, setting, (faults, requests) => [
     `Seed ${seed} fails with ${faults}`,
@@ -112,8 +120,11 @@ async function explainFailure(
     ...trial.drawn.size === 0 && routerOf() !== undefined ? [OVERTAKEN] : [],
     ...trial.drawn.size === 0 && trial.hasReadDate ? [OTHER_YEAR] : [],
     ...mayBeState ? [STARTED_AGAIN, CLEAN_UP_ADVICE] : [],
-    ...repeats ? [] : [NOT_REPEATED, ...whyNotRepeated(first, again)],
+    ...repeats
+      ? []
+      : [failsAgain ? REPEATED_OTHERWISE : NOT_REPEATED, ...whyNotRepeated(first, again)],
     rerunLine(seed, 1),
+    ...repeats ? [] : [RERUN_ALL],
   ]);
 }
 

@@ -45,13 +45,17 @@ export class Warnings {
   /** `allowed` holds the codes that the user has waived. Their warnings are dropped. */
   constructor(private readonly allowed: readonly WarningCode[] = []) {}
 
+  allows(code: WarningCode): boolean {
+    return this.allowed.includes(code);
+  }
+
   /**
    * Reports a warning once for each code and `subject`, as most seeds would repeat it. The subject
    * tells apart the warnings of one code, such as those about two addresses.
    */
   add(code: WarningCode, text: string, subject = ""): void {
     const key = `${code} ${subject}`;
-    if (this.allowed.includes(code) || this.reported.has(key)) return;
+    if (this.allows(code) || this.reported.has(key)) return;
     this.reported.add(key);
     const codes = [...this.allowed, code].map((each) => `"${each}"`).join(", ");
     const whole = `${text}\nTo waive this warning: strict: { allow: [${codes}] }`;

@@ -74,6 +74,8 @@ quietly("routes: no warning if one seed works, if few ask, or for a mock or a re
   assert.equal(await warningsOf(throws, ask, { from: 3, seeds: 1 }), "");
   assert.equal(await warningsOf(throws, ask, { strict: { allow: ["failing-route"] } }), "");
   assert.equal(await warningsOf(() => 503, ask, { isInProcess: false }), "");
+  const asFastify = () => [500, '{"message":"ban is not a function"}'];
+  assert.match(await warningsOf(asFastify, ask, { isInProcess: false }), /^The route GET/);
   assert.match(await warningsOf(throws, ask, { isInProcess: false }), /^The route GET \/bans was/);
 });
 

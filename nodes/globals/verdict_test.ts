@@ -129,3 +129,21 @@ Deno.test("fuzz: a failure that earlier runs cause names state in a module", asy
   assert.match(real, /Seed 2 fails with/);
   assert.doesNotMatch(real, /module/);
 });
+
+Deno.test("strict: with a library's own state waived, a test passes, and a failure is shrunk", async () => {
+  let ids = 0;
+  const run = (isRight) => async (cluster) => {
+    const { outcome } = await cluster.client().put(`order${ids++}`, "7");
+    assert.ok(isRight || outcome === "ok", "refused");
+  };
+  const options = { seeds: 30, nodes: 1, kinds: ["crash"] };
+  const refused = await errorOf(fuzz({ ...options, strict: true }, run(true)));
+  assert.match(refused.message, /second run[^]*nanoid[^]*allow: \["not-repeatable"\]/);
+  const strict = { allow: ["not-repeatable", "unproven"] };
+  ids = 0;
+  assert.deepEqual((await fuzz({ ...options, strict }, run(true))).warnings, []);
+  assert.equal(ids, 30, "no seed runs twice");
+  const { message } = await errorOf(fuzz({ ...options, strict }, run(false)));
+  assert.match(message, /fails with 1 drawn fault[^]*failed in the same way[^]*in a new process/);
+  assert.doesNotMatch(message, /did not repeat/);
+});

@@ -22,8 +22,12 @@ interface Route {
   cause: string;
 }
 
-/** Matches the errors of a programming mistake. A mock that is meant to fail has none of these. */
-const MISTAKE = /\b(Type|Reference|Range|Syntax|Assertion)Error\b/;
+/**
+ * Matches the error of a programming mistake, which a mock that is meant to fail does not have.
+ * Fastify answers with an error's message and not its name, so the usual messages count too.
+ */
+const MISTAKE =
+  /\b(Type|Reference|Range|Syntax|Assertion)Error\b|Cannot (read|set) prop|is not (defined|a function)/;
 /** How long before or after an answer its error may be logged, in µs. Express logs afterwards. */
 const LOGGED_WITHIN_US = 100;
 
