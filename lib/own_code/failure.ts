@@ -32,7 +32,17 @@ export function whyNotRepeated(first: Trial<unknown>, second: Trial<unknown>): s
   ];
 }
 
-export const NOT_REPEATED = "The failure did not repeat in a second run of the same seed.";
+/** Returns lines that say how a second run of a failed seed differs, or none if it is the same. */
+export function repeatLines(first: Trial<unknown>, again: Trial<unknown>): string[] {
+  const failsAgain = failureSignatureOf(again) === failureSignatureOf(first);
+  const isSameRun = again.result.traceHash === first.result.traceHash &&
+    firstDifference(first, again) === null;
+  if (failsAgain && isSameRun) return [];
+  const finding = failsAgain
+    ? "A second run of the same seed failed in the same way, but did not take the same course."
+    : "The failure did not repeat in a second run of the same seed.";
+  return [finding, ...whyNotRepeated(first, again)];
+}
 
 /**
  * Returns a signature by which two failures can be compared, or null if the run passed. An error's
@@ -51,11 +61,6 @@ export function failureSignatureOf({ ending, result }: Trial<unknown>): string |
 
 export function violationLine({ checker, message }: Violation): string {
   return `The store violates ${checker}: ${message}`;
-}
-
-export function isRepeatOf(again: Trial<unknown>, first: Trial<unknown>): boolean {
-  return again.result.traceHash === first.result.traceHash &&
-    failureSignatureOf(again) === failureSignatureOf(first);
 }
 
 /** Returns the error with `text` appended to its message, and with `fields` added. */

@@ -9,12 +9,10 @@ import { type AnchoredFault, type Draw, replayDraw } from "./drawn_faults.ts";
 import {
   CLEAN_UP_ADVICE,
   failureSignatureOf,
-  isRepeatOf,
   messageOf,
-  NOT_REPEATED,
+  repeatLines,
   violationLine,
   whyNotPassedAgain,
-  whyNotRepeated,
   withTextAppended,
   withTextPrepended,
 } from "./failure.ts";
@@ -36,8 +34,6 @@ const OVERTAKEN =
 const OTHER_YEAR = "Your code has read the date. Here the year is 2025, but files have real dates.";
 const STARTED_AGAIN =
   "If a process works only when it first starts, look for state in a module, which survives a crash and a run.";
-const REPEATED_OTHERWISE =
-  "A second run of the same seed failed in the same way, but did not send the same requests.";
 const RERUN_ALL =
   "If that seed alone passes, run the whole test again, unchanged, in a new process.";
 const NOT_SHRUNK = "The search for fewer faults was stopped, so not all of them may be needed.";
@@ -100,7 +96,8 @@ async function explainFailure(
 
   const runWith = (faults: readonly AnchoredFault[]) => runTrial(setting, run, replayDraw(faults));
   const again = await runWith(anchoredFaultsOf(first));
-  const repeats = isRepeatOf(again, first);
+  const differences = repeatLines(first, again);
+  const repeats = differences.length === 0;
   // A second run with other random ids sends other requests. If it fails all the same, the faults
   // can still be shrunk, because each smaller set is kept only after it has failed.
   const failsAgain = failureSignatureOf(again) === failureSignatureOf(first);
@@ -120,9 +117,7 @@ async function explainFailure(
     ...trial.drawn.size === 0 && routerOf() !== undefined ? [OVERTAKEN] : [],
     ...trial.drawn.size === 0 && trial.hasReadDate ? [OTHER_YEAR] : [],
     ...mayBeState ? [STARTED_AGAIN, CLEAN_UP_ADVICE] : [],
-    ...repeats
-      ? []
-      : [failsAgain ? REPEATED_OTHERWISE : NOT_REPEATED, ...whyNotRepeated(first, again)],
+    ...differences,
     rerunLine(seed, 1),
     ...repeats ? [] : [RERUN_ALL],
   ]);

@@ -2,14 +2,7 @@
 import { publicResultOf, type Scenario, type ScenarioResult } from "../simulation/mod.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import type { Cluster } from "./cluster.ts";
-import {
-  isRepeatOf,
-  messageOf,
-  NOT_REPEATED,
-  whyNotRepeated,
-  withTextAppended,
-  withTextPrepended,
-} from "./failure.ts";
+import { messageOf, repeatLines, withTextAppended, withTextPrepended } from "./failure.ts";
 import { BROWSER, type Platform } from "./platform.ts";
 import { requestLines } from "./request_lines.ts";
 import { readSetting } from "./setting.ts";
@@ -92,9 +85,10 @@ export async function simulateOn<T>(
   await waitForRace(setting, LATE_MS.usual, () => realWork.race !== null);
   if (realWork.race !== null) throw withTextPrepended(ending.error, realWork.race);
   const again = await runTrial(setting, run);
-  if (isRepeatOf(again, trial)) throw ending.error;
+  const differences = repeatLines(trial, again);
+  if (differences.length === 0) throw ending.error;
   const requests = requestLines(trial, messageOf(ending.error));
-  const lines = [...requests, NOT_REPEATED, ...whyNotRepeated(trial, again)];
+  const lines = [...requests, ...differences];
   throw withTextAppended(ending.error, lines.join("\n"), {
     history: operations.flatMap(entriesOf),
   });
