@@ -34,6 +34,7 @@ const shopWith = (merge) => async (cluster) => {
   }
   await cluster.settle();
   const items = await phone.items();
+  cluster.sometimes("every item is acknowledged", added.length === 4);
   for (const item of added) assert.ok(items.includes(item), `${item} is missing from [${items}]`);
 };
 

@@ -22,7 +22,9 @@ test("a confirmed order is stored, and every order has its outbox entry", async 
     const isStored = async (key) => (await cluster.client().get(key)).found;
     for (const [id, status] of statuses.entries()) {
       const hasOrder = await isStored(`order:${id}`);
+      cluster.sometimes("an order is confirmed", status === 201);
       if (status === 201) assert.ok(hasOrder, `order:${id} is lost`);
+      cluster.sometimes("an unconfirmed order is stored", hasOrder && status !== 201);
       if (hasOrder) assert.ok(await isStored(`outbox:${id}`), `order:${id} has no outbox entry`);
     }
     await request("http://localhost:3000").put("/orders/last").send({ item: "jam" }).expect(201);

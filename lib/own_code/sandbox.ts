@@ -22,10 +22,6 @@ import { nodeOf, SimulatedHost } from "./simulated_host.ts";
  */
 export type ServerUse = "listened" | "asked" | "served";
 
-export function serverName(process: string, place: string): string {
-  return `process ${process} at ${place}`;
-}
-
 export type Host = Pick<SimulatedHost, Exclude<keyof ClientHost, "mayResend">>;
 
 /** A message that a process is about to send or receive. */

@@ -1,6 +1,7 @@
 /** Tests what `fuzz` says that a test has reached: routes, conditions, and the report's exchanges. */
 import "./mod.ts";
 import assert from "node:assert/strict";
+import fs from "node:fs";
 import http from "node:http";
 import net from "node:net";
 import { fuzz, simulate } from "../client/simulation.ts";
@@ -198,3 +199,25 @@ quietly(
     assert.deepEqual(lines.slice(1), ["shop PUT /201 hi → 201", "shop GET /404 → 404"]);
   },
 );
+
+quietly("the guide's mock of rename finds a crash between two file calls", async () => {
+  const guide = await Deno.readTextFile(new URL("../../docs/testing.md", import.meta.url));
+  const mockOf = new Function("cluster", "fs", `return ${/```javascript\n([^`]*)/.exec(guide)[1]}`);
+  const root = await Deno.makeTempDir();
+  const replacing = (removesFirst) => async (cluster) => {
+    const [file, draft] = [`${root}/file`, `${root}/draft`];
+    fs.writeFileSync(file, "old");
+    await cluster.process("job", () => {}).run(async () => {
+      await fs.promises.writeFile(draft, "new");
+      if (removesFirst) await fs.promises.rm(file);
+      await mockOf(cluster, fs)(draft, file);
+    }).catch(() => cluster.restart("job"));
+    assert.ok(fs.existsSync(file), "the file is gone");
+  };
+  try {
+    await assert.rejects(fuzz({ ...CALM, seeds: 30 }, replacing(true)), /the file is gone/);
+    await fuzz({ ...CALM, seeds: 30 }, replacing(false));
+  } finally {
+    await Deno.remove(root, { recursive: true });
+  }
+});

@@ -1,6 +1,7 @@
 /** The reference pages list what the code has. */
 import assert from "node:assert/strict";
 import { FIGURE_NAMES, figuresWhere } from "../../lib/experiments/figures/figures.ts";
+import { WARNING_CODES } from "../../lib/own_code/warnings.ts";
 import { withNode } from "../../nodes/rest/rest_under_test.ts";
 import { LOG_EVENTS } from "../../nodes/system/log.ts";
 import { TABLES, withCurrentTable } from "../../tools/reference_tables.ts";
@@ -82,4 +83,9 @@ Deno.test("docs/http-api.md has every route of a node, and no other", async () =
     const actual = rest.routes.map(({ method, path }) => `${method} ${path}`);
     return Promise.resolve(assert.deepEqual([...listed].sort(), actual.sort()));
   });
+});
+
+Deno.test("docs/testing-reference.md lists the code of every warning, and no other", async () => {
+  const [, table] = /^## Warnings$([^]*?)^###/m.exec(await docsPage("testing-reference.md"));
+  assert.deepEqual(quotedIn(table.match(/^\|[^|]*/gm).join()), WARNING_CODES.toSorted());
 });

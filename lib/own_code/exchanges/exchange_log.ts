@@ -45,6 +45,11 @@ const STATUS_LINE = /^HTTP\/1\.[01] (\d{3})/;
 /** Matches the answers that only announce a later one, such as "100 Continue". */
 const INTERIM = /^(HTTP\/1\.1 10[^1][^]*?\r\n\r\n)+/;
 
+/** Returns the name of a process's server, such as "process shop at localhost:3000". */
+export function serverName(process: string, place: string): string {
+  return `process ${process} at ${place}`;
+}
+
 export class ExchangeLog {
   readonly exchanges: Exchange[] = [];
   readonly errors: ReportedError[] = [];

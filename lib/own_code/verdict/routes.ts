@@ -8,8 +8,8 @@ import {
   type Exchange,
   type ExchangeLog,
   SERVER_ERROR,
+  serverName,
 } from "../exchanges/exchange_log.ts";
-import { serverName } from "../sandbox.ts";
 import type { Warnings } from "../warnings.ts";
 
 interface Route {

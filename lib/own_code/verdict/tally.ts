@@ -1,7 +1,8 @@
 /** Counts what the passing seeds of `fuzz` have exercised, and warns if they have tested little. */
 import { isWrite } from "../../simulation/workload/history.ts";
 import { formatCount, plural } from "../../text/format.ts";
-import { serverName, type ServerUse } from "../sandbox.ts";
+import { serverName } from "../exchanges/exchange_log.ts";
+import type { ServerUse } from "../sandbox.ts";
 import type { Trial } from "../trial.ts";
 import type { Warnings } from "../warnings.ts";
 import { Routes } from "./routes.ts";

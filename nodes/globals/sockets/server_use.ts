@@ -5,8 +5,12 @@
 import type { Buffer } from "node:buffer";
 import http from "node:http";
 import type { Server, Socket } from "node:net";
-import { KEPT_MAX, SERVER_ERROR } from "../../../lib/own_code/exchanges/exchange_log.ts";
-import { type Sandbox, serverName, type ServerUse } from "../../../lib/own_code/sandbox.ts";
+import {
+  KEPT_MAX,
+  SERVER_ERROR,
+  serverName,
+} from "../../../lib/own_code/exchanges/exchange_log.ts";
+import type { Sandbox, ServerUse } from "../../../lib/own_code/sandbox.ts";
 import { watchLoggedErrors } from "../logged_errors.ts";
 import { handleOf, type MemoryHandle } from "./memory_handle.ts";
 
