@@ -29,7 +29,7 @@ export interface Exchange extends ServerEnd {
   bytesUnreceived: number;
 }
 
-export interface ReportedError {
+interface ReportedError {
   readonly atUs: number;
   readonly process: string | undefined;
   /** The error's name and the first line of its message. */
