@@ -136,7 +136,8 @@ test("fetch fails as a real one does, and reaches nothing else", async () => {
     await cluster.kill("n1");
     await assert.rejects(
       fetch(url),
-      ({ name, cause }) => name === "TypeError" && cause.code === "ECONNREFUSED",
+      ({ name, cause }) =>
+        name === "TypeError" && /ECONNREFUSED|Connection refused/.test(cause.code ?? cause.message),
     );
     await cluster.restart("n1");
     assert.equal((await fetch(url)).status, 404);

@@ -1,6 +1,7 @@
 // Tests that each option of a server or socket either works in a simulated run as on a real socket,
 // or causes a warning that names it.
 import { probe } from "./probe.mjs";
+import "./fetch_probes.mjs";
 import assert from "node:assert/strict";
 import dgram from "node:dgram";
 import { once } from "node:events";

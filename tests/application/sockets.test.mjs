@@ -39,7 +39,9 @@ const CLIENTS = {
   fetch: fetched(fetch),
 };
 
-const hasCode = (pattern) => (error) => pattern.test(error.cause?.code ?? error.code);
+// The errors of Deno's `fetch` have no code, only words.
+const hasCode = (pattern) => (error) =>
+  pattern.test(error.cause?.code ?? error.code ?? error.cause?.message);
 
 for (const [name, ask] of Object.entries(CLIENTS)) {
   test(`${name}: it reaches a node, is refused, and times out, in every run alike`, async () => {
@@ -49,7 +51,7 @@ for (const [name, ask] of Object.entries(CLIENTS)) {
       assert.equal(await ask(`${url}?raw`, 3_000), "crème");
       await cluster.kill("n1");
       for (const _ of ["kept", "new"]) {
-        await assert.rejects(ask(url, 3_000), hasCode(/ECONNREFUSED/));
+        await assert.rejects(ask(url, 3_000), hasCode(/ECONNREFUSED|Connection refused/));
       }
       await cluster.restart("n1");
       cluster.pause("n1");
@@ -81,9 +83,9 @@ for (const [name, ask] of Object.entries(CLIENTS)) {
       const broken = ask(`${APP}/broken`, 3_000);
       await sleep(50);
       cluster.crash("server");
-      await assert.rejects(broken, hasCode(/ECONNRESET|UND_ERR_SOCKET/));
+      await assert.rejects(broken, hasCode(/ECONNRESET|UND_ERR_SOCKET|connection closed/));
       await sleep(5);
-      await assert.rejects(ask(APP, 3_000), hasCode(/ECONNREFUSED/));
+      await assert.rejects(ask(APP, 3_000), hasCode(/ECONNREFUSED|Connection refused/));
       await cluster.restart("server");
       cluster.pause("server", 10_000);
       await assert.rejects(b.run(() => ask(APP, 3_000)));
@@ -268,7 +270,10 @@ test("a request waits for a process that is starting, and finds it after a resta
         assert.equal(await ask("http://localhost:3001", 3_000), "up");
       }
       cluster.process("stuck", () => new Promise(() => {}));
-      await assert.rejects(ask("http://localhost:3002", 30_000), hasCode(/ECONNREFUSED/));
+      await assert.rejects(
+        ask("http://localhost:3002", 30_000),
+        hasCode(/ECONNREFUSED|Connection refused/),
+      );
     });
   }
 });
@@ -292,7 +297,10 @@ test("a body that breaks off is a TypeError for fetch", async () => {
     );
     const response = await fetch(APP);
     cluster.crash("shop");
-    await assert.rejects(response.text(), { name: "TypeError", message: "terminated" });
+    await assert.rejects(response.text(), {
+      name: "TypeError",
+      message: /^terminated$|^error reading a body/,
+    });
   });
 });
 

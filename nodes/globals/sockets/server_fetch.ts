@@ -4,25 +4,28 @@
  */
 import http from "node:http";
 import net from "node:net";
-import { pipeline, Readable, type Transform } from "node:stream";
+import { unescape } from "node:querystring";
+import { pipeline, Readable } from "node:stream";
 import tls from "node:tls";
-import zlib from "node:zlib";
 import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { addressOf } from "./addresses.ts";
 import { areSocketsMocked, confined } from "./clients.ts";
+import { innerOf, IS_DENO, streamLengths } from "./deno_slots.ts";
+import { DIALECT } from "./fetch_dialect.ts";
 import { mayBeInRun } from "./starting_servers.ts";
 
 type Body = Uint8Array | ReadableStream<Uint8Array> | null;
 
 /** Captured on load, so that a mocking library does not see a `fetch` again as an HTTP request. */
 const { ClientRequest } = http;
-const WITHOUT_BODY = [204, 205, 304];
+export const WITHOUT_BODY = [204, 205, 304];
+/** The headers that `fetch` sets itself. A proxy may have copied them from another request. */
+const FRAMING = ["content-length", "transfer-encoding"];
 const REDIRECTS = [301, 302, 303, 307, 308];
-const DECODERS = new Map<unknown, () => Transform>([
-  ["gzip", zlib.createUnzip],
-  ["deflate", zlib.createUnzip],
-  ["br", zlib.createBrotliDecompress],
-]);
+/** The headers that describe a request's body, and that a redirect drops together with the body. */
+const OF_BODY = ["type", "length", "encoding", "language", "location"].map((each) =>
+  `content-${each}`
+);
 
 /** Sends the request to a server inside the run or a mock. Returns null if none has the address. */
 export async function fetchFromServer(
@@ -41,61 +44,75 @@ export async function fetchFromServer(
   const refusal = new Error("nothing in the run serves this address");
   return await confined.run(refusal, () => exchange(sandbox, request, body, connect)).catch(
     (error) => {
-      if (error?.cause === refusal) return null;
-      throw error;
+      if (error === refusal) return null;
+      throw request.signal.aborted ? request.signal.reason : DIALECT.failure(error, request.url);
     },
   );
 }
 
 function exchange(
   sandbox: Sandbox,
-  { url, method, headers, signal }: Request,
+  asked: Request,
   body: Body,
   createConnection: () => net.Socket,
 ): Promise<Response> {
+  const { url, method, headers, signal } = asked;
   const target = new URL(url);
   return new Promise((resolve, reject) => {
     signal.throwIfAborted();
     const request = new ClientRequest({
       method,
       path: target.pathname + target.search,
+      auth: credentialsIn(target),
       headers: {
         "accept": "*/*",
-        "accept-encoding": "gzip, deflate",
-        "user-agent": "node",
-        // Drop `transfer-encoding`, which a proxy may have copied from the request that it
-        // received.
-        ...Object.fromEntries([...headers].filter(([name]) => name !== "transfer-encoding")),
+        ...DIALECT.headers,
+        ...headers.has("range") && { "accept-encoding": "identity" },
+        ...Object.fromEntries([...headers].filter(([name]) => !FRAMING.includes(name))),
         ...body && framingOf(body, headers),
         host: target.host,
       },
       createConnection,
     });
     let answer: http.IncomingMessage | undefined;
-    signal.addEventListener(
-      "abort",
-      () => sandbox.deliver(() => (answer ?? request).destroy(signal.reason)),
-    );
-    request.on(
-      "error",
-      (cause) => reject(signal.aborted ? signal.reason : new TypeError("fetch failed", { cause })),
-    );
+    onAbort(sandbox, signal, () => (answer ?? request).destroy(signal.reason));
+    request.on("error", reject);
     request.on("response", (message) => {
       answer = message;
-      resolve(responseOf(message, method, signal));
+      resolve(responseOf(sandbox, message, asked));
     });
     if (body === null || "length" in body) {
       request.end(body);
       return;
     }
     request.flushHeaders();
-    Readable.from(body).on("error", (error) => request.destroy(error)).pipe(request);
+    Readable.from(piecesOf(body)).on("error", (error) => request.destroy(error)).pipe(request);
   });
+}
+
+/** Reacts to an abort once the sandbox can run, as another process may have aborted the signal. */
+export function onAbort(sandbox: Sandbox, signal: AbortSignal, react: () => void): void {
+  signal.addEventListener("abort", () => sandbox.deliver(react));
+}
+
+/** Returns the user and password of a URL. Only Deno's `Request` accepts a URL that has them. */
+function credentialsIn({ username, password }: URL): string | undefined {
+  return username || password ? unescape(`${username}:${password}`) : undefined;
+}
+
+async function* piecesOf(body: ReadableStream<unknown>): AsyncGenerator<unknown> {
+  for await (const piece of body) {
+    if (IS_DENO && !(piece instanceof Uint8Array)) {
+      throw new Error("expected typed ArrayBufferView");
+    }
+    yield piece;
+  }
 }
 
 function framingOf(body: NonNullable<Body>, headers: Headers): http.OutgoingHttpHeaders {
   if ("length" in body) return { "content-length": body.length };
-  return headers.has("content-length") ? {} : { "transfer-encoding": "chunked" };
+  const length = IS_DENO ? streamLengths.get(body) : headers.get("content-length");
+  return length ? { "content-length": length } : { "transfer-encoding": "chunked" };
 }
 
 export function headersOf({ rawHeaders }: http.IncomingMessage): [string, string][] {
@@ -104,33 +121,55 @@ export function headersOf({ rawHeaders }: http.IncomingMessage): [string, string
   );
 }
 
-function responseOf(message: http.IncomingMessage, method: string, signal: AbortSignal): Response {
-  const { statusCode: status = 0, statusMessage: statusText = "" } = message;
-  const headers = headersOf(message);
+function responseOf(
+  sandbox: Sandbox,
+  message: http.IncomingMessage,
+  { method, headers, signal }: Request,
+): Response {
+  const { statusCode: status = 0, headers: { "content-encoding": encoding = "" } } = message;
+  const decoder = message.headers["content-length"] === "0"
+    ? undefined
+    : DIALECT.decoderOf(encoding.toLowerCase(), headers);
+  let body = null;
   if (method === "HEAD" || WITHOUT_BODY.includes(status)) {
     message.resume();
-    return new Response(null, { status, statusText, headers });
+  } else {
+    body = bodyOf(sandbox, decoder ? pipeline(message, decoder(), () => {}) : message, signal);
   }
-  const decoder = DECODERS.get(message.headers["content-encoding"]);
-  const content = decoder === undefined || message.headers["content-length"] === "0"
-    ? message
-    : pipeline(message, decoder(), () => {});
-  const chunks = content[Symbol.asyncIterator]();
-  const body = new ReadableStream({
-    pull: (stream) =>
-      chunks.next().then(
-        ({ done, value }) => done ? stream.close() : stream.enqueue(new Uint8Array(value)),
-        (cause) =>
-          stream.error(signal.aborted ? signal.reason : new TypeError("terminated", { cause })),
-      ),
-    cancel() {
-      message.destroy();
-    },
-  });
-  return new Response(body, { status, statusText, headers });
+  const statusText = DIALECT.statusTextOf(message);
+  const response = new Response(body, { status, statusText, headers: headersOf(message) });
+  const inner = decoder && innerOf(response);
+  if (inner) inner.bodyDecoded = true;
+  return response;
 }
 
-/** Returns the request that follows a redirect, by the Fetch Standard, or null if none follows. */
+function bodyOf(sandbox: Sandbox, content: Readable, signal: AbortSignal): ReadableStream {
+  const chunks = content[Symbol.asyncIterator]();
+  return new ReadableStream(
+    {
+      type: "bytes",
+      // An abort also discards the bytes that have arrived, but have not been read.
+      start: (stream) => onAbort(sandbox, signal, () => stream.error(signal.reason)),
+      async pull(stream) {
+        const { done, value } = await chunks.next().catch((cause) => {
+          throw DIALECT.brokenBody(cause);
+        });
+        if (!done) return stream.enqueue(new Uint8Array(value));
+        stream.close();
+        stream.byobRequest?.respond(0);
+      },
+      cancel() {
+        content.destroy();
+      },
+    },
+    { highWaterMark: 1 },
+  );
+}
+
+/**
+ * Returns the request that follows a redirect, by the Fetch Standard, or null if none follows.
+ * Throws if the redirect cannot be followed. `body` is undefined for a streamed body.
+ */
 export function redirectOf(
   request: Request,
   body: Uint8Array<ArrayBuffer> | undefined,
@@ -138,15 +177,17 @@ export function redirectOf(
 ): Request | null {
   const { method, signal, redirect } = request;
   const location = answered.get("location");
-  if (!REDIRECTS.includes(status) || location === null || redirect === "manual") return null;
+  if (!REDIRECTS.includes(status) || redirect === "manual") return null;
+  if (redirect === "error") throw DIALECT.badRedirect("forbidden");
+  if (location === null) return null;
+  if (status !== 303 && request.body && !body) throw DIALECT.badRedirect("streamed");
   const url = new URL(location, request.url);
   const headers = new Headers(request.headers);
   if (url.origin !== new URL(request.url).origin) {
     for (const name of ["authorization", "cookie"]) headers.delete(name);
   }
   const becomesGet = status === 303 ? method !== "HEAD" : status < 303 && method === "POST";
-  const repeated = { method, headers, signal, body: body ?? request.body, duplex: "half" };
-  if (!becomesGet) return new Request(url, repeated);
-  for (const name of ["content-type", "content-length"]) headers.delete(name);
+  if (!becomesGet) return new Request(url, { method, headers, signal, body: body ?? null });
+  for (const name of OF_BODY) headers.delete(name);
   return new Request(url, { headers, signal });
 }
