@@ -6,7 +6,9 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { nextTick } from "node:process";
 import { wallClockMs } from "../clocks.ts";
 import { sandboxContext } from "../sandbox_context.ts";
-import { headersOf } from "./server_fetch.ts";
+import { IncomingRequest } from "./deno_request.ts";
+import { innerOf } from "./deno_slots.ts";
+import { WITHOUT_BODY } from "./server_fetch.ts";
 
 interface Service {
   readonly addr: Deno.Addr;
@@ -14,33 +16,49 @@ interface Service {
   readonly onError: Deno.ServeOptions["onError"];
 }
 
-export const requestsInMemory = new WeakSet<Request>();
+/** The headers of a fetched response that describe its body before `fetch` decompressed it. */
+const OF_ENCODED_BODY = ["content-encoding", "content-length", "transfer-encoding"];
 
 export async function answer(
   { addr, handler, onError }: Service,
   message: IncomingMessage,
   reply: ServerResponse,
 ): Promise<void> {
-  const { remoteAddress: hostname = "", remotePort: port = 0 } = message.socket;
-  const remoteAddr: Deno.Addr = "path" in addr ? addr : { transport: "tcp", hostname, port };
-  const { promise: completed, resolve: complete } = Promise.withResolvers<void>();
-  const ending = new AbortController();
-  const abort = (): void =>
-    ending.abort(new DOMException("The request has been cancelled.", "AbortError"));
-  const recover = (error: unknown): Promise<Response> =>
-    checked(() => (onError ?? serverError)(error)).catch(serverError);
-  reply.on("close", abort);
-  const response = await checked(() =>
-    handler(requestOf(message, reply, ending.signal), { remoteAddr, completed })
-  ).catch(recover);
-  await send(response, reply).catch((error) => {
+  const incoming = new IncomingRequest(message, addr);
+  const recover = async (error: unknown): Promise<Response> => {
+    try {
+      return checked(await (onError ?? serverError)(error));
+    } catch (error) {
+      return serverError(error);
+    }
+  };
+  reply.on("close", () => incoming.cancel());
+  // Let the parser take the part of the body that has arrived with the headers.
+  await null;
+  let response: Response;
+  try {
+    // Deno passes nothing to a handler that declares no parameter, such as `(...args) => …`.
+    const args = handler.length === 0 ? [] : [incoming.request, incoming.info];
+    const result = Reflect.apply(handler, undefined, args);
+    // Wait only where Deno does. One more tick would let background work read an open request.
+    const mustWait = typeof result?.then === "function" || incoming.areHeadersUsed;
+    response = checked(mustWait ? await result : result);
+  } catch (error) {
+    response = await recover(error);
+  }
+  // Deno copies the headers if the handler has used them, so they outlive the request.
+  if (incoming.areHeadersUsed) incoming.request.headers.has("host");
+  const stream = streamIn(response);
+  if (stream === null) incoming.close();
+  try {
+    setHead(response, reply);
+    await (stream === null ? sendWhole(response, reply) : sendStream(stream, reply));
+  } catch (error) {
     // Sending failed, and it is too late for another response. `onError` is still called.
     recover(error);
     nextTick(() => reply.destroy());
-  });
-  // Deno aborts the signal even after a success, and resolves `completed` even after a failure.
-  abort();
-  complete();
+  }
+  if (stream !== null) incoming.close();
 }
 
 function serverError(error: unknown): Response {
@@ -60,67 +78,35 @@ function serverError(error: unknown): Response {
   return new Response(new TextEncoder().encode("Internal Server Error"), { status: 500 });
 }
 
-async function checked(respond: () => unknown): Promise<Response> {
-  const response = await respond();
-  if (!(response instanceof Response) || response.type === "error") {
+function checked(response: unknown): Response {
+  if (!(response instanceof Response)) {
     throw new TypeError(
       "Return value from serve handler must be a response or a promise resolving to a response",
     );
   }
-  if (!response.bodyUsed) return response;
-  throw new TypeError(
-    "The body of the Response returned from the serve handler has already been consumed",
-  );
-}
-
-function requestOf(message: IncomingMessage, reply: ServerResponse, signal: AbortSignal): Request {
-  const { method = "GET", url: target = "/", headers: { host, cookie }, socket } = message;
-  const origin = socket.localPort === undefined
-    ? `http+unix://${host ?? "localhost"}`
-    : `http://${host ?? `localhost:${socket.localPort}`}`;
-  const url = URL.canParse(target) ? target : origin + target;
-  const request = new Request(URL.canParse(url) ? url : "http://localhost", {
-    method: method === "TRACE" ? "POST" : method,
-    headers: headersOf(message),
-    body: method === "GET" || method === "HEAD" ? null : bodyOf(message, reply),
-    signal,
-  });
-  if (cookie !== undefined) request.headers.set("cookie", cookie);
-  for (const name of ["append", "delete", "set"]) {
-    Object.defineProperty(request.headers, name, { value: refuseChange });
+  if (response.type === "error") {
+    throw new TypeError(
+      "Return value from serve handler must not be an error response (like Response.error())",
+    );
   }
-  requestsInMemory.add(request);
-  // The handler sees the URL and method as sent, even if the `Request` constructor refuses them.
-  return Object.defineProperties(request, { url: { value: url }, method: { value: method } });
+  if (response.bodyUsed) {
+    throw new TypeError(
+      "The body of the Response returned from the serve handler has already been consumed",
+    );
+  }
+  if (response.body?.locked) throw new TypeError("ReadableStream is locked");
+  return response;
 }
 
-function refuseChange(): never {
-  throw new TypeError("Cannot change headers: headers are immutable");
+/** Returns the response's body, or null if there is none or it was given as a string or bytes. */
+function streamIn(response: Response): ReadableStream<unknown> | null {
+  const { body } = response;
+  const source = innerOf(response)?.body?.source;
+  return typeof source === "string" || source instanceof Uint8Array ? null : body;
 }
 
-/** Returns the request's body as a stream that reads on demand, so an ignored body is discarded. */
-function bodyOf(message: IncomingMessage, reply: ServerResponse): ReadableStream<Uint8Array> {
-  let chunks: AsyncIterator<Uint8Array> | undefined;
-  return new ReadableStream({
-    type: "bytes",
-    async pull(stream) {
-      if (chunks === undefined && reply.writableEnded) throw new TypeError("Request closed");
-      chunks ??= message.iterator({ destroyOnReturn: false });
-      const { done, value } = await chunks.next().catch(() => {
-        throw new Deno.errors.BadResource("Cannot read body as underlying resource unavailable");
-      });
-      if (!done) return stream.enqueue(new Uint8Array(value));
-      stream.close();
-      stream.byobRequest?.respond(0);
-    },
-    cancel() {
-      chunks?.return?.().then(() => message.resume());
-    },
-  });
-}
-
-async function send({ status, headers, body }: Response, reply: ServerResponse): Promise<void> {
-  const isHead = reply.req.method === "HEAD";
+function setHead(response: Response, reply: ServerResponse): void {
+  const { status, headers } = response;
   reply.statusCode = status;
   // Keep `node:http` from adding its own `connection` header, and a `date` from the real clock.
   reply.removeHeader("connection");
@@ -128,41 +114,45 @@ async function send({ status, headers, body }: Response, reply: ServerResponse):
   if (sandbox !== undefined && !headers.has("date")) {
     reply.setHeader("date", new Date(wallClockMs(sandbox)).toUTCString());
   }
-  for (const [name, value] of headers) reply.appendHeader(name, value);
-  if (body === null) return sendWhole(new Uint8Array(), reply);
+  const dropped = innerOf(response)?.bodyDecoded ? OF_ENCODED_BODY : [];
+  for (const [name, value] of headers) {
+    const isBadLength = name === "content-length" && !/^\d+$/.test(value);
+    if (!isBadLength && !dropped.includes(name)) reply.appendHeader(name, value);
+  }
+}
 
+async function sendWhole(response: Response, reply: ServerResponse): Promise<void> {
+  const bytes = await response.bytes();
+  reply.removeHeader("transfer-encoding");
+  if (WITHOUT_BODY.includes(response.status)) {
+    reply.removeHeader("content-length");
+  } else if (reply.req.method !== "HEAD" || !reply.hasHeader("content-length")) {
+    reply.setHeader("content-length", bytes.length);
+  }
+  reply.end(bytes);
+}
+
+/** Sends a stream. A stated length cuts a longer stream off, and a shorter stream is an error. */
+async function sendStream(body: ReadableStream<unknown>, reply: ServerResponse): Promise<void> {
   const reader = body.getReader();
   const cancel = (): void => {
     reader.cancel("resource closed").catch(() => {});
   };
-  // A `Response` does not expose its length. A string or buffer body can be recognised all the
-  // same: it arrives as a single chunk that is ready at once.
-  const reads = [reader.read(), reader.read()];
-  const [first, second] = await Promise.race([
-    Promise.all(reads).catch(() => []),
-    new Promise<[]>((resolve) => nextTick(resolve, [])),
-  ]);
   if (reply.destroyed) return cancel();
-  if (second?.done && (first?.done || first?.value instanceof Uint8Array)) {
-    return sendWhole(first.value ?? new Uint8Array(), reply);
-  }
   let resume = (): void => {};
   reply.on("close", cancel).on("close", () => resume()).on("drain", () => resume());
+  let bytesLeft = reply.req.method === "HEAD"
+    ? 0
+    : Number(reply.getHeader("content-length") ?? Infinity);
   reply.flushHeaders();
-  while (!isHead) {
-    const { done, value } = await (reads.shift() ?? reader.read());
+  while (bytesLeft > 0) {
+    const { done, value } = await reader.read();
     if (done || reply.destroyed) break;
-    if (!ArrayBuffer.isView(value)) throw new TypeError("expected typed ArrayBufferView");
-    if (!reply.write(value)) await new Promise<void>((resolve) => resume = resolve);
+    if (!(value instanceof Uint8Array)) throw new TypeError("expected typed ArrayBufferView");
+    const piece = value.subarray(0, bytesLeft);
+    bytesLeft -= piece.length;
+    if (!reply.write(piece)) await new Promise<void>((resolve) => resume = resolve);
   }
-  reply.end();
-}
-
-function sendWhole(bytes: Uint8Array, reply: ServerResponse): void {
-  const isStated = reply.req.method === "HEAD" && reply.hasHeader("content-length");
-  if (!isStated && reply.statusCode !== 204 && reply.statusCode !== 304) {
-    reply.removeHeader("transfer-encoding");
-    reply.setHeader("content-length", bytes.length);
-  }
-  reply.end(bytes);
+  if (bytesLeft === 0 || bytesLeft === Infinity) reply.end();
+  else nextTick(() => reply.destroy());
 }

@@ -6,7 +6,8 @@ import type { AddressInfo, Socket } from "node:net";
 import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { liveSandbox, type Real, wrap } from "../routing.ts";
 import { type Address, isPort } from "./addresses.ts";
-import { answer, requestsInMemory } from "./deno_exchange.ts";
+import { answer } from "./deno_exchange.ts";
+import { requestsInMemory } from "./deno_request.ts";
 import { handleOf } from "./memory_handle.ts";
 import { warnOfOptions } from "./options.ts";
 import { isDead, noteRealDenoServer, serveOnRealPort } from "./real_servers.ts";
@@ -44,11 +45,10 @@ function addrOf(server: http.Server, { host, port, path }: Address): Deno.Addr {
 }
 
 /**
- * Returns the server's `shutdown` function. Unlike `close`, it also ends connections that have sent
- * no request, or that become idle later.
+ * Returns a function that closes the server. Unlike `close`, it also ends connections that have
+ * sent no request, or that become idle later.
  */
-function shutdownOf(server: http.Server): () => Promise<void> {
-  const closed = new Promise<void>((resolve) => server.once("close", resolve));
+function closerOf(server: http.Server): () => void {
   const idle = new Set<Socket>();
   const onIdle = (socket: Socket): void => {
     if (server.listening && !socket.destroyed) idle.add(socket);
@@ -66,7 +66,6 @@ function shutdownOf(server: http.Server): () => Promise<void> {
   return () => {
     server.close();
     for (const socket of idle) socket.destroy();
-    return closed;
   };
 }
 
@@ -84,16 +83,28 @@ function serveInMemory(
     throw Object.assign(error, { code: "EADDRINUSE" });
   }
   const addr = addrOf(server, address);
+  const answers = new Set<Promise<void>>();
   server.on("request", (message, reply) => {
-    answer({ addr, handler, onError: options.onError }, message, reply);
+    const answering = answer({ addr, handler, onError: options.onError }, message, reply);
+    answers.add(answering);
+    answering.then(() => answers.delete(answering));
   });
-  const shutdown = shutdownOf(server);
+  // A shutdown also waits for the handlers whose clients have gone, but an abort waits for none.
+  const ended = new Promise((resolve) => server.once("close", resolve)).then(async () => {
+    if (!options.signal?.aborted) await Promise.all(answers);
+  });
+  const finished = new Promise<void>((resolve) => ended.then(() => sandbox.deliver(resolve)));
+  const close = closerOf(server);
+  const shutdown = (): Promise<void> => {
+    close();
+    return ended;
+  };
   options.signal?.addEventListener("abort", () => server.close().closeAllConnections());
   // There is no default `onListen`, as Deno's would print a line for every seed and restart.
   if (!isDead(sandbox)) options.onListen?.(addr);
   return {
     addr,
-    finished: new Promise((resolve) => server.once("close", () => sandbox.deliver(resolve))),
+    finished,
     shutdown,
     ref() {},
     unref() {},
