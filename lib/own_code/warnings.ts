@@ -19,6 +19,8 @@ export const WARNING_CODES = [
   "time-limit",
   "not-repeatable",
   "time-backwards",
+  "mocked-date",
+  "real-clock",
   "race",
   "polling",
   "open-work",

@@ -14,10 +14,12 @@ export const timers: typeof import("node:timers") = require("node:timers");
 export const promises: typeof import("node:timers/promises") = require("node:timers/promises");
 export const nodeCrypto: typeof import("node:crypto") = require("node:crypto");
 export const fs: typeof import("node:fs") = require("node:fs");
+export const os: typeof import("node:os") = require("node:os");
+export const dns: typeof import("node:dns") = require("node:dns");
 /** The real `process` object. Jest gives each test a copy of it, which receives no events. */
 export const nodeProcess: NodeJS.Process = runInThisContext("process");
 
-const WRAPPED = /^(?:node:)?((?:timers|fs)(?:\/promises)?|crypto|http2)$/;
+const WRAPPED = /^(?:node:)?((?:timers|fs|dns)(?:\/promises)?|crypto|http2|os)$/;
 
 /** Makes named imports of the built-in modules refer to the wrapped functions. */
 export function renewNamedImports(): void {

@@ -12,7 +12,9 @@ import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { routeDenoErrors, routeProcessErrors } from "./background_errors.ts";
 import { renewNamedImports } from "./builtins.ts";
 import { routeRandomness } from "./randomness.ts";
-import { routeClocks } from "./clocks.ts";
+import { routeClocks, routeOtherClocks } from "./clocks.ts";
+import { beginDate, keepDateVirtual, overrideDate } from "./date_mocks.ts";
+import { routeDateFormats } from "./dates.ts";
 import { beginReadings } from "./early_readings.ts";
 import { followExitCode, restoreExitCode, withExitCodeOf } from "./exit_code.ts";
 import { routeExits } from "./exits.ts";
@@ -33,6 +35,7 @@ function refresh(): void {
   restoreExitCode();
   routeTimers();
   routeClocks();
+  keepDateVirtual();
   routeProcessErrors();
 }
 
@@ -42,6 +45,7 @@ if (routerOf() === undefined) {
     current: callingSandbox,
     enter(sandbox, callback) {
       if (sandbox === sandbox.main) {
+        beginDate(sandbox);
         beginReadings();
         watchForRaces(sandbox);
       } else {
@@ -52,7 +56,10 @@ if (routerOf() === undefined) {
     refresh,
   };
   Object.defineProperty(globalThis, ROUTER, { value: router, configurable: true });
+  overrideDate();
   refresh();
+  routeOtherClocks();
+  routeDateFormats();
   routeRandomness();
   routeRealWork();
   routeExits();

@@ -5,6 +5,7 @@
 import { Buffer } from "node:buffer";
 import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { nodeCrypto } from "./builtins.ts";
+import { dateOf } from "./clocks.ts";
 import { type InRun, routed, wrap } from "./routing.ts";
 import { sandboxContext } from "./sandbox_context.ts";
 
@@ -31,11 +32,15 @@ const integer: InRun = (sandbox, args: number[], real) => {
   return min + Math.floor(sandbox.bytes.float() * (max - min));
 };
 
-const uuid: InRun = (sandbox) => {
-  const hex = filled(sandbox, Buffer.alloc(16)).toString("hex");
+function uuidOf(sandbox: Sandbox, version: 4 | 7): string {
+  const bytes = filled(sandbox, Buffer.alloc(16));
+  if (version === 7) bytes.writeUIntBE(dateOf(sandbox), 0, 6);
+  const hex = bytes.toString("hex");
   const variant = "89ab"[parseInt(hex.charAt(16), 16) & 3];
-  return hex.replace(/(.{8})(.{4}).(.{3}).(.{3})/, `$1-$2-4$3-${variant}$4-`);
-};
+  return hex.replace(/(.{8})(.{4}).(.{3}).(.{3})/, `$1-$2-${version}$3-${variant}$4-`);
+}
+
+const uuid: InRun = (sandbox) => uuidOf(sandbox, 4);
 
 /** Adds the callback form to a random function: the callback gets the result in a later turn. */
 function orCallback(draw: InRun): InRun {
@@ -62,8 +67,11 @@ export function routeRandomness(): void {
   };
   wrap(nodeCrypto, "getRandomValues", routed(randomFilled));
   wrap(nodeCrypto, "randomUUID", routed(uuid));
+  wrap(nodeCrypto, "randomUUIDv7", routed((sandbox) => uuidOf(sandbox, 7)));
   wrap(nodeCrypto, "randomFillSync", routed(fill));
   wrap(nodeCrypto, "randomFill", routed(orCallback(fill)));
-  wrap(nodeCrypto, "randomBytes", routed(orCallback(randomFilled)));
+  for (const name of ["randomBytes", "pseudoRandomBytes", "prng", "rng"]) {
+    wrap(nodeCrypto, name, routed(orCallback(randomFilled)));
+  }
   wrap(nodeCrypto, "randomInt", routed(orCallback(integer)));
 }

@@ -63,6 +63,19 @@ export function wrap(
   });
 }
 
+/** Like `wrap`, for the getter of a property that `owner` has or inherits. */
+export function wrapGetter(
+  owner: object | undefined,
+  name: string,
+  handler: ProxyHandler<Real>,
+): void {
+  if (owner === undefined || !(name in owner)) return;
+  const property = Object.getOwnPropertyDescriptor(owner, name);
+  if (property === undefined) return wrapGetter(Object.getPrototypeOf(owner), name, handler);
+  wrap(property, "get", handler);
+  Reflect.defineProperty(owner, name, property);
+}
+
 /**
  * Returns a proxy handler that calls `inRun` for code in a run, and the real function otherwise.
  */
