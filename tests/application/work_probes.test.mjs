@@ -2,6 +2,8 @@
 // finish before a virtual timeout fires.
 import { probe } from "./probe.mjs";
 import { Buffer } from "node:buffer";
+import nodeCrypto from "node:crypto";
+import { lookup } from "node:dns/promises";
 import { once } from "node:events";
 import fs, { readFile } from "node:fs";
 import files, { writeFile } from "node:fs/promises";
@@ -131,6 +133,36 @@ probe("a form with a file", async () => {
   const form = new FormData();
   form.set("file", new Blob([TEXT]));
   return await (await new Response(form).formData()).get("file").text() === TEXT;
+});
+
+probe("node:crypto with callbacks", async () => {
+  const call = (name, ...args) => promisify(nodeCrypto[name])(...args);
+  const { publicKey, privateKey } = await call("generateKeyPair", "ed25519");
+  const data = Buffer.from(TEXT);
+  return [
+    await call("verify", null, data, publicKey, await call("sign", null, data, privateKey)),
+    nodeCrypto.sign(null, data, privateKey).length,
+    Buffer.from(await call("hkdf", "sha256", "key", "salt", "info", 8)).toString("hex"),
+    (await call("generateKey", "hmac", { length: 256 })).symmetricKeySize,
+    await call("checkPrime", await call("generatePrime", 64, { bigint: true })),
+  ];
+});
+
+probe("a lookup of localhost with a promise", async () => (await lookup("localhost")).address);
+
+probe("compiling WebAssembly", async () => {
+  // The module has 16,000 empty functions, so that it is compiled on another thread.
+  const count = [0x80, 0x7d];
+  const bytes = Buffer.concat([
+    Buffer.from([0, 97, 115, 109, 1, 0, 0, 0, 1, 4, 1, 0x60, 0, 0, 3, 0x82, 0x7d, ...count]),
+    Buffer.alloc(16_000),
+    Buffer.from([10, 0x82, 0xf7, 0x02, ...count]),
+    Buffer.alloc(48_000, Buffer.from([2, 0, 11])),
+  ]);
+  return [
+    Object.keys((await WebAssembly.instantiate(await WebAssembly.compile(bytes))).exports),
+    await WebAssembly.compile(bytes.subarray(1)).catch(({ name }) => name),
+  ];
 });
 
 probe("timers", async () => {

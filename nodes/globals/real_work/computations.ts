@@ -1,16 +1,20 @@
 /** Holds virtual time during work on other threads: cryptography, compression and WebAssembly. */
-import dns from "node:dns";
 import { errorMonitor } from "node:events";
 import type { Transform } from "node:stream";
+import { promisify } from "node:util";
 import zlib from "node:zlib";
 import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
-import { nodeCrypto } from "../builtins.ts";
+import { dns, nodeCrypto } from "../builtins.ts";
 import { type InRun, liveSandbox, type Real, routed, wrap } from "../routing.ts";
 import { isLoopback } from "../sockets/addresses.ts";
 import { expectWakeUp } from "./races.ts";
 
 const SUBTLE = "decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign " +
-  "unwrapKey verify wrapKey";
+  "unwrapKey verify wrapKey decapsulateBits decapsulateKey encapsulateBits encapsulateKey " +
+  "getPublicKey";
+/** The functions of `node:crypto` that work on another thread if they are given a callback. */
+const WITH_CALLBACKS = "argon2 checkPrime decapsulate diffieHellman encapsulate generateKey " +
+  "generateKeyPair generatePrime hkdf pbkdf2 scrypt sign verify";
 
 const compiling = new Set<Promise<unknown>>();
 
@@ -28,14 +32,16 @@ const heldCallback: InRun = (sandbox, args: unknown[], real) => {
 };
 
 /** Holds virtual time during a DNS lookup of localhost, which Fastify makes before it listens. */
-const LOOKUP = routed(
-  heldCallback,
-  ([host]) => isLoopback(host as string) ? liveSandbox() : undefined,
-);
+function lookup(held: InRun): ProxyHandler<Real> {
+  return routed(held, ([host]) => isLoopback(host as string) ? liveSandbox() : undefined);
+}
 
 /**
  * Tracks the WebAssembly compilations under way, even outside a run. undici 6 starts to compile its
  * parser when it loads, and may not have finished when a run begins.
+ *
+ * In a run, a compilation holds virtual time. Its result is delivered even to a process that has
+ * crashed, because libraries keep the promise in their module for all later runs.
  */
 const COMPILE: ProxyHandler<Real> = {
   apply(real, self, args) {
@@ -43,7 +49,10 @@ const COMPILE: ProxyHandler<Real> = {
       compiling.delete(work)
     );
     compiling.add(work);
-    return work;
+    const sandbox = liveSandbox();
+    if (sandbox === undefined) return work;
+    const ended = Promise.allSettled([work]);
+    return sandbox.realWork.hold(sandbox, () => ended).then(() => work);
   },
 };
 
@@ -84,12 +93,27 @@ const COMPRESS: ProxyHandler<Real> = {
   },
 };
 
+/**
+ * In Deno, `generateKeyPair` has a promise form of its own for `util.promisify`. That property is
+ * read-only, so it is wrapped on a copy of the function.
+ */
+function routePromisedKeyPairs(): void {
+  const promised = Reflect.get(nodeCrypto.generateKeyPair, promisify.custom);
+  if (promised === undefined) return;
+  const copy = Object.assign(nodeCrypto.generateKeyPair.bind(nodeCrypto), {
+    [promisify.custom]: promised,
+  });
+  wrap(copy, promisify.custom, routed(heldPromise));
+  Object.assign(nodeCrypto, { generateKeyPair: copy });
+}
+
 export function routeComputations(): void {
   // Under jsdom the global `crypto` is not that of Node.js, so both are wrapped.
   for (const each of [globalThis.crypto, nodeCrypto.webcrypto]) {
     for (const name of SUBTLE.split(" ")) wrap(each?.subtle, name, routed(heldPromise));
   }
-  for (const name of ["scrypt", "pbkdf2"]) wrap(nodeCrypto, name, routed(heldCallback));
+  routePromisedKeyPairs();
+  for (const name of WITH_CALLBACKS.split(" ")) wrap(nodeCrypto, name, routed(heldCallback));
   for (const name of ["compile", "instantiate"]) wrap(globalThis.WebAssembly, name, COMPILE);
   for (const creator of Object.keys(zlib).filter((name) => name.startsWith("create"))) {
     const name = creator.slice("create".length);
@@ -97,5 +121,6 @@ export function routeComputations(): void {
     // Wrap one-shot functions such as `gzip` too: from Node.js 26 on, they do not use a stream.
     wrap(zlib, name.replace(/^./, (first) => first.toLowerCase()), routed(heldCallback));
   }
-  wrap(dns, "lookup", LOOKUP);
+  wrap(dns, "lookup", lookup(heldCallback));
+  wrap(dns.promises, "lookup", lookup(heldPromise));
 }

@@ -6,6 +6,7 @@ import http from "node:http";
 import { wrap } from "../routing.ts";
 import { routeComputations } from "./computations.ts";
 import { routeDenoFiles } from "./deno_files.ts";
+import { routeDenoServices } from "./deno_services.ts";
 import { routeNodeFiles } from "./node_files.ts";
 import { callingSandbox } from "./races.ts";
 
@@ -13,6 +14,7 @@ export function routeRealWork(): void {
   routeComputations();
   routeNodeFiles();
   routeDenoFiles();
+  routeDenoServices();
   // A handler that a timeout has overtaken may make no other wrapped call than to respond on its
   // closed socket. So responding checks for a race too.
   for (const name of ["writeHead", "end"]) {

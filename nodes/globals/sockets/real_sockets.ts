@@ -43,7 +43,8 @@ export function refusalOf(address: string): Error | null {
   return error;
 }
 
-function watched(targetOf: (args: never, self: never) => string): ProxyHandler<Real> {
+/** Returns a handler that reports each call from a run as a use of a real socket. */
+export function watched(targetOf: (args: never, self: never) => string): ProxyHandler<Real> {
   const check = (args: unknown[], self?: unknown): void => {
     const refusal = liveSandbox() && refusalOf(targetOf(args as never, self as never));
     if (refusal) throw refusal;
@@ -87,9 +88,7 @@ const CONNECT_HTTP2: ProxyHandler<Real> = {
   },
 };
 
-/**
- * Wraps the clients that bypass `net.Socket`: UDP, HTTP/2, and Deno's connections and WebSockets.
- */
+/** Wraps the clients that bypass `net.Socket`: UDP, HTTP/2, and Deno's own. */
 export function watchOtherSockets(): void {
   wrap(dgram.Socket.prototype, "send", watched(datagramAddress));
   wrap(http2, "connect", CONNECT_HTTP2);
@@ -97,6 +96,9 @@ export function watchOtherSockets(): void {
   const ofDeno = watched(([options]: [Deno.ConnectOptions]) =>
     textOf({ ...options, host: options.hostname ?? null })
   );
-  for (const name of ["connect", "connectTls"]) wrap(Deno, name, ofDeno);
-  wrap(globalThis, "WebSocket", watched(([url]: [string]) => new URL(url).host));
+  for (const name of ["connect", "connectTls", "connectQuic"]) wrap(Deno, name, ofDeno);
+  const ofUrl = watched(([url]: [string]) => new URL(url).host);
+  for (const name of ["WebSocket", "WebSocketStream", "WebTransport", "EventSource"]) {
+    wrap(globalThis, name, ofUrl);
+  }
 }

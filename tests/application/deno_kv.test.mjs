@@ -1,0 +1,136 @@
+// Tests Deno KV and Deno's other services in a simulated run.
+import { probe } from "./probe.mjs";
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { simulate } from "dynamo-simulator/simulation";
+
+const ONE = { nodes: 1 };
+
+async function withKv(use) {
+  const kv = await Deno.openKv(":memory:");
+  try {
+    return await use(kv);
+  } finally {
+    kv.close();
+  }
+}
+
+const warningsOf = (run) =>
+  withKv(async (kv) => (await simulate(ONE, (cluster) => run(kv, cluster))).warnings.join());
+
+probe("the calls of Deno KV", () =>
+  withKv(async (kv) => {
+    const value = { count: 1 };
+    const sets = ["a", "b", "c"].map((key) => kv.set(["tea", key], value));
+    value.count = 2;
+    const [{ ok }] = await Promise.all(sets);
+    await kv.delete(["tea", "b"]);
+    const entry = await kv.get(["tea", "a"]);
+    const commit = () => kv.atomic().check(entry).set(entry.key, 5).sum(["sum"], 2n).commit();
+    const list = kv.list({ prefix: ["tea"] }, { batchSize: 1 });
+    return [
+      ok,
+      [(await commit()).ok, (await commit()).ok],
+      await Array.fromAsync(list, ({ value }) => value),
+      list.cursor,
+      (await kv.getMany([["sum"], ["none"]])).map(({ value }) => `${value}`),
+      await kv.set([], 1).catch(({ message }) => message),
+      await kv.set(["a"], () => {}).catch(({ name }) => name),
+    ];
+  }));
+
+test("calls of Deno KV take effect in their order", () =>
+  simulate(ONE, () =>
+    withKv(async (kv) => {
+      for (let i = 0; i < 200; i++) {
+        const [, { value }] = await Promise.all([
+          kv.set(["k"], i),
+          kv.get(["k"]),
+          kv.delete(["k"]),
+        ]);
+        assert.equal(value, i);
+      }
+    })));
+
+test("a result of Deno KV does not wake a crashed process", async () => {
+  let isWoken = false;
+  await warningsOf(async (kv, cluster) => {
+    const shop = cluster.process("shop", () => {});
+    await shop.run(() => void kv.get(["k"]).then(() => isWoken = true));
+    cluster.crash("shop");
+    await cluster.sleep(10);
+  });
+  assert.equal(isWoken, false);
+});
+
+test("a clean-up function can empty Deno KV", () =>
+  withKv(async (kv) => {
+    await simulate({ ...ONE, strict: true }, async (cluster) => {
+      for (const key of ["a", "b"]) await kv.set([key], 1);
+      cluster.onEnd(async () => {
+        for await (const { key } of kv.list({ prefix: [] })) await kv.delete(key);
+      });
+    });
+    assert.deepEqual(await Array.fromAsync(kv.list({ prefix: [] })), []);
+  }));
+
+test("an expiry is warned of only if Deno KV is used after it", async () => {
+  const sets = [
+    (kv, options) => kv.set(["k"], 1, options),
+    (kv, options) => kv.atomic().set(["k"], 1, options).commit(),
+    (kv, options) => kv.atomic().mutate({ type: "set", key: ["k"], value: 1, ...options }).commit(),
+  ];
+  for (const set of sets) {
+    const readAfter = (ms) => async (kv, cluster) => {
+      await set(kv, { expireIn: 5_000 });
+      await cluster.sleep(ms);
+      await kv.get(["k"]);
+    };
+    assert.equal(await warningsOf(readAfter(4_000)), "");
+    assert.match(await warningsOf(readAfter(6_000)), /expireIn/);
+  }
+});
+
+test("a queue and a cron job are warned of", async () => {
+  assert.match(await warningsOf((kv) => kv.enqueue(1)), /queue of Deno KV/);
+  assert.match(await warningsOf((kv) => kv.atomic().enqueue(1).commit()), /queue of Deno KV/);
+  const cron = () => {
+    const ending = new AbortController();
+    Deno.cron("job", "0 0 1 1 *", { signal: ending.signal }, () => {}).catch(() => {});
+    ending.abort();
+  };
+  assert.match(await warningsOf(cron), /Deno\.cron/);
+});
+
+test("a remote Deno KV and Deno's other clients count as real sockets", async () => {
+  let requests = 0;
+  await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => {
+    requests++;
+    // Deno asks for this description of the database when it opens a remote KV.
+    return Response.json({
+      version: 2,
+      databaseId: crypto.randomUUID(),
+      endpoints: [{ url: `http://${host}`, consistency: "strong" }],
+      token: "test",
+      expiresAt: "2100-01-01T00:00:00Z",
+    });
+  });
+  const { hostname, port } = server.addr;
+  const host = `${hostname}:${port}`;
+  const udp = Deno.listenDatagram({ hostname, port: 0, transport: "udp" });
+  const message = /A real socket to 127\.0\.0\.1:\d+ is forbidden/;
+  const refuses = (use) =>
+    assert.rejects(simulate({ ...ONE, realSockets: "fail" }, use), { message }, `${use}`);
+  Deno.env.set("DENO_KV_ACCESS_TOKEN", "test");
+  await refuses(() => Deno.openKv(`http://${host}`));
+  await refuses(() => new EventSource(`http://${host}`).close());
+  await refuses(() => new WebSocketStream(`ws://${host}`));
+  await refuses(() => new WebTransport(`https://${hostname}:${udp.addr.port}`));
+  await refuses(() => Deno.connectQuic({ hostname, port: udp.addr.port }));
+  udp.close();
+  assert.equal(requests, 0);
+  const remote = await Deno.openKv(`http://${host}`);
+  await refuses(() => remote.get(["k"]));
+  await refuses(() => remote.atomic().delete(["k"]).commit());
+  remote.close();
+});
