@@ -22,46 +22,42 @@ const LIBRARIES = [
   "p-retry@9.0.0",
   "p-timeout@8.1.0",
   "@sinonjs/fake-timers@16.0.1",
+  "mockdate@3.0.5",
+  "timekeeper@2.3.1",
   "jest@30.5.2",
   "jest-environment-jsdom@30.5.2",
   "vitest@5.1.2",
 ];
 /** The test files that run on the simulated clock and network alone. */
-const SIMULATED = ["globals", "answers", "shop", "classic_bugs"];
+const SIMULATED = ["globals", "dates", "answers", "shop", "classic_bugs"];
 /** The test files that use libraries, and may also open real sockets. */
 const WITH_SOCKETS = ["sockets", "mocks"];
 /**
  * These test files depend on a runtime's internals, so they run on the oldest supported Node.js and
- * on the newest.
+ * on the pinned one.
  */
 const PROBES = ["socket_probes", "work_probes", "races", "exits", "exit_codes", "process_events"];
+/** The census classes the names of this release of Node.js, and of the Deno that the package pins. */
+const PINNED_NODE = "26.15.1";
+const UNSTABLE = ["kv", "cron", "net", "webgpu", "bundle"].map((name) => `--unstable-${name}`);
 const DENO = ["-A", "--no-config", "--no-check", "--node-modules-dir=manual"];
 const DENO_TEST = [Deno.execPath(), "test", ...DENO];
 
-/**
- * Installs this tag of npm's package `node`, without its install script, and returns the path of
- * the program.
- */
-async function installNode(folder: string, tag: string): Promise<string> {
+/** Installs a release of Node.js from npm, and returns the path of the program. */
+async function installNode(folder: string, version: string): Promise<string> {
   await Deno.mkdir(folder);
-  const install = (spec: string) =>
-    outputOf(
-      folder,
-      "npm",
-      "install",
-      "--prefix=.",
-      "--no-audit",
-      "--ignore-scripts",
-      "--no-bin-links",
-      spec,
-    );
-  await install(`node@${tag}`);
-  const { version } = JSON.parse(
-    await Deno.readTextFile(join(folder, "node_modules/node/package.json")),
-  );
   const name = `node-${process.platform}-${process.arch}`;
-  await install(`${name}@${version}`);
+  const flags = ["--prefix=.", "--no-audit", "--ignore-scripts", "--no-bin-links"];
+  await outputOf(folder, "npm", "install", ...flags, `${name}@${version}`);
   return join(folder, "node_modules", name, "bin", "node");
+}
+
+/** Returns the path of the Deno that npm has installed as the package's optional dependency. */
+function pinnedDeno({ files }: Installed): string {
+  const folder = join(files, "..", "@deno");
+  const [installed] = Deno.readDirSync(folder);
+  assert.ok(installed, "npm has installed no Deno with the package");
+  return join(folder, installed.name, "deno");
 }
 
 /**
@@ -94,7 +90,12 @@ async function installApplication(t: Deno.TestContext, user: Installed) {
     return task.stdout();
   };
 
-  const passAll = async (runtime: string, names: string[], program: string, ...args: string[]) => {
+  const passAll = async (
+    runtime: string,
+    names: readonly string[],
+    program: string,
+    ...args: string[]
+  ) => {
     for (const name of names) {
       await t.step(
         `${name} in ${runtime}`,
@@ -109,12 +110,14 @@ async function installApplication(t: Deno.TestContext, user: Installed) {
 export async function testsRuntimes(t: Deno.TestContext, user: Installed): Promise<void> {
   const { cwd, passes, passAll } = await installApplication(t, user);
   await passAll("Node.js", WITH_SOCKETS, "node", "--test");
-  for (const tag of ["20", "latest"]) {
-    const node = await installNode(join(cwd, `node-${tag}`), tag);
-    await passAll(`Node.js ${(await passes(node, "--version")).trim()}`, PROBES, node, "--test");
+  for (const [version, names] of [["20", PROBES], [PINNED_NODE, [...PROBES, "census"]]] as const) {
+    const node = await installNode(join(cwd, `node-${version}`), version);
+    await passAll(`Node.js ${(await passes(node, "--version")).trim()}`, names, node, "--test");
   }
   const inDeno = [...WITH_SOCKETS, ...PROBES, "deno_serve"];
   await passAll("Deno", inDeno, ...DENO_TEST, "--preload=./preload.mjs");
+  const unstable = ["test", ...DENO, ...UNSTABLE, "--preload=./preload.mjs"];
+  await passAll("the pinned Deno", ["census", "deno_kv"], pinnedDeno(user), ...unstable);
 }
 
 /** Runs those of the application's tests that only simulate, under each test runner. */
@@ -193,6 +196,7 @@ export async function testsSimulations(t: Deno.TestContext, user: Installed): Pr
     write(
       "vitest.test.mjs",
       `import "dynamo-simulator/globals";
+      import { fuzz } from "dynamo-simulator/simulation";
       import { expect, test, vi } from "vitest";
       import check from "./runners.cjs";
       test("it", async () => {
@@ -204,6 +208,14 @@ export async function testsSimulations(t: Deno.TestContext, user: Installed): Pr
         expect(fired).toHaveBeenCalled();
         vi.useRealTimers();
         await new Promise((wake) => setTimeout(wake, 1));
+      }, 60_000);
+      test("a date that is set in a run holds", async () => {
+        await fuzz({ seeds: 2, nodes: 1, kinds: [], strict: true }, async (cluster) => {
+          vi.setSystemTime(7);
+          cluster.onEnd(() => vi.useRealTimers());
+          await cluster.client().put("k", "v");
+          expect(Date.now()).toBe(7);
+        });
       }, 60_000);`,
     );
     await passes("node", "node_modules/vitest/vitest.mjs", "run", "vitest.test.mjs");
