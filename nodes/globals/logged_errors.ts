@@ -11,7 +11,7 @@ const STACK = /^\s*(\w*Error\b.*)[^]*\n\s+at /;
 const watched = new WeakSet<Sandbox>();
 
 /** Records the value for the calling code's run, if it is an error or the stack trace of one. */
-function noteError(value: unknown): void {
+export function noteError(value: unknown): void {
   const sandbox = sandboxContext.getStore();
   if (sandbox === undefined || sandbox.hasEnded) return;
   const { name, message } = Object(value);

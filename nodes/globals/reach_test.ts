@@ -149,6 +149,16 @@ quietly("report: exchanges and handlers' errors stand among the store's requests
   ]);
 });
 
+quietly("report: an error that onError answers without logging it is listed, once", async () => {
+  for (const onError of [undefined, () => new Response("sorry", { status: 400 })]) {
+    const lines = await reportOf(async (cluster) => {
+      cluster.process("shop", () => Deno.serve({ port: 3000, onError }, throws));
+      await statusOf("/bans");
+    });
+    assert.match(lines.slice(2).join("|"), /^\[shop\] error: TypeError: [^|]*'push'\)$/);
+  }
+});
+
 quietly("report: an answer that a crash or a timeout has lost is shown as lost", async () => {
   const lines = await reportOf(async (cluster) => {
     cluster.process("shop", () =>

@@ -5,6 +5,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { nextTick } from "node:process";
 import { wallClockMs } from "../clocks.ts";
+import { noteError } from "../logged_errors.ts";
 import { sandboxContext } from "../sandbox_context.ts";
 import { IncomingRequest } from "./deno_request.ts";
 import { innerOf } from "./deno_slots.ts";
@@ -26,6 +27,7 @@ export async function answer(
 ): Promise<void> {
   const incoming = new IncomingRequest(message, addr);
   const recover = async (error: unknown): Promise<Response> => {
+    noteError(error);
     try {
       return checked(await (onError ?? serverError)(error));
     } catch (error) {
