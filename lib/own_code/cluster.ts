@@ -87,9 +87,10 @@ export interface Cluster {
   random(): number;
   /**
    * Records whether the test has reached a case that it is meant to check. `fuzz` fails if the
-   * condition was true in no seed, and its result counts the seeds in which it was.
+   * condition was true in no seed, and its result counts the seeds in which it was. Returns the
+   * condition as a boolean.
    */
-  sometimes(label: string, condition: unknown): void;
+  sometimes(label: string, condition: boolean | number | string | null | undefined): boolean;
   /** Returns the ids of the N nodes that own the key, in the order of its preference list. */
   owners(key: string): string[];
   status(id: string): NodeStatus;

@@ -161,7 +161,7 @@ export async function fuzzOn(
   tally.warn(warnings, kinds.length > 0);
   const sometimes = Object.fromEntries(tally.conditions);
   // One seed is the replay of a failure, and need not reach every case.
-  if (wanted > 1) requireReached(sometimes, seeds);
+  if (wanted > 1) requireReached(sometimes, seeds, warnings);
   const counts = { seeds, unproven, unfaulted, faults, operations, sometimes };
   return { ...counts, warnings: await verdictOf(common) };
 }

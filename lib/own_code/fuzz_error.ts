@@ -31,11 +31,13 @@ const NAME_LENGTH_MAX = 100;
 const MOVES_PER_FAULT = 10;
 const OVERTAKEN =
   "If it passes outside a run: here a timeout overtakes real work such as child processes and import().";
-const OTHER_YEAR = "Your code has read the date. Here the year is 2025, but files have real dates.";
+const OTHER_YEAR =
+  "Your code or a library has read the date. Here the year is 2025, but files have real dates.";
 const STARTED_AGAIN =
   "If a process works only when it first starts, look for state in a module, which survives a crash and a run.";
 const RERUN_ALL =
-  "If that seed alone passes, run the whole test again, unchanged, in a new process.";
+  "If that seed alone passes, it depends on earlier runs, as through a library's random ids or the " +
+  "latest time that it has seen. Then run the whole test again, unchanged, in a new process.";
 const NOT_SHRUNK = "The search for fewer faults was stopped, so not all of them may be needed.";
 
 /** The progress of `fuzz` through its seeds at the time of the failure. */
@@ -110,6 +112,8 @@ async function explainFailure(
   // test left state behind, so the error mentions that cause.
   const mayBeState = repeats && seed === from && trial.drawn.size === 0 &&
     trial.processes.length > 0 && first.realWork.race === null;
+  const isKnownToDiffer = setting.warnings.allows("not-repeatable");
+  const mayNeedEarlierRuns = seed > from && (isKnownToDiffer || trial.drawn.size === 0);
   return errorWith(trial, setting, (faults, requests) => [
     `Seed ${seed} fails with ${faults}`,
     ...isUnfinished ? [NOT_SHRUNK] : [],
@@ -117,9 +121,12 @@ async function explainFailure(
     ...trial.drawn.size === 0 && routerOf() !== undefined ? [OVERTAKEN] : [],
     ...trial.drawn.size === 0 && trial.hasReadDate ? [OTHER_YEAR] : [],
     ...mayBeState ? [STARTED_AGAIN, CLEAN_UP_ADVICE] : [],
-    ...differences,
+    // A user who has waived the warning knows why the runs differ.
+    ...isKnownToDiffer ? differences.slice(0, 1) : differences,
     rerunLine(seed, 1),
-    ...repeats ? [] : [RERUN_ALL],
+    ...!repeats || mayNeedEarlierRuns ? [RERUN_ALL] : [],
+    // A race has its own line at the top of the error.
+    ...first.realWork.race === null ? setting.warnings.linesToExplain() : [],
   ]);
 }
 

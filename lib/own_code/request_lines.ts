@@ -1,5 +1,5 @@
 /** Describes the requests of a run for error messages, one per line, with values and outcomes. */
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { US_PER_MS, usOf } from "../faults/link_rules.ts";
 import { isWrite, type Operation } from "../simulation/workload/history.ts";
 import { operationsOf } from "../simulation/scenario/script.ts";
 import { formatBytes, formatCount, formatSpan, plural } from "../text/format.ts";
@@ -10,6 +10,7 @@ import {
   shown,
   type TimedLine,
 } from "./exchanges/exchange_lines.ts";
+import { processOf } from "./processes/process_faults.ts";
 import type { Trial } from "./trial.ts";
 
 type Requests = Pick<Trial<unknown>, "operations" | "scenario" | "aborted" | "senders" | "tookMs">;
@@ -26,6 +27,7 @@ interface RequestGroup {
 }
 
 const LINES_MAX = 12;
+const OWN_FAULTS_MAX = 4;
 /** The most lines that are reserved for the last acknowledged write of each key. */
 const LAST_WRITES_MAX = 5;
 const TEXT_LENGTH_MAX = 100;
@@ -40,12 +42,18 @@ const JITTER_MS = 10;
  * time: requests to the store, exchanges with the user's own servers, and errors of their code.
  */
 export function requestLines(
-  trial: Requests & Pick<Trial<unknown>, "http">,
+  trial: Requests & Pick<Trial<unknown>, "http" | "processFaults" | "drawn">,
   message: string,
 ): string[] {
   const { operations, http } = trial;
-  const [ofStore, ofServers] = [storeLines(trial, message), exchangeLines(http, message)];
-  const lines = [...ofServers, ...ofStore, ...errorLines(http)].sort((a, b) => a.atUs - b.atUs);
+  const [ofStore, ofServers] = [
+    storeLines(trial, message),
+    exchangeLines(http, message, operations.filter(isWrite).map(({ startedAt }) => startedAt)),
+  ];
+  const lines = [...ofServers, ...ofStore, ...errorLines(http), ...ownFaultLines(trial)].sort((
+    a,
+    b,
+  ) => a.atUs - b.atUs);
   if (lines.length === 0) return [];
   const requests = shareOf(ofStore, operations.length);
   const head = ofServers.length === 0
@@ -58,6 +66,18 @@ export function requestLines(
       (count === 1 ? "" : ` (${formatCount(count)} times until ${timeOf(lastAtUs)})`)
     ),
   ];
+}
+
+/** Returns lines for the latest faults of processes that were not drawn, but caused by the user. */
+function ownFaultLines(
+  { processFaults, drawn }: Pick<Trial<unknown>, "processFaults" | "drawn">,
+): TimedLine[] {
+  const own = processFaults.filter((fault) => !drawn.has(fault)).sort((a, b) => a.atMs - b.atMs);
+  return own.slice(-OWN_FAULTS_MAX).map((fault) => {
+    const atUs = usOf(fault.atMs);
+    const text = `your test has caused a ${fault.kind} of process ${processOf(fault)}`;
+    return { atUs, text, count: 1, lastAtUs: atUs };
+  });
 }
 
 /** Says how many of all requests the lines show, as in "its 3 requests" or "3 of its 9 requests". */
@@ -136,10 +156,11 @@ export function firstDifference(first: Requests, second: Requests): string[] | n
         operationsOf(second.scenario)[i]?.valueBase64 &&
       lineAt(first, i, Infinity) === lineAt(second, i, Infinity);
     if (isSame) continue;
-    return [
-      `Request ${i + 1} is the first that differs:`,
-      ...[first, second].map((trial) => `  ${lineAt(trial, i, 2 * TEXT_LENGTH_MAX)}`),
-    ];
+    const lines = [first, second].map((trial) => `  ${lineAt(trial, i, 2 * TEXT_LENGTH_MAX)}`);
+    const unseen = lines[0] === lines[1]
+      ? ["They differ in their bytes, or slightly in their time."]
+      : [];
+    return [`Request ${i + 1} is the first that differs:`, ...lines, ...unseen];
   }
   if (Math.abs(first.tookMs - second.tookMs) < JITTER_MS) return null;
   return [`The runs took ${first.tookMs} ms and ${second.tookMs} ms.`];

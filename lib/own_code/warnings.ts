@@ -41,7 +41,8 @@ export type WarningCode = typeof WARNING_CODES[number];
 export class Warnings {
   readonly texts: string[] = [];
   /** The texts as they were printed: each is followed by the line that waives its warning. */
-  readonly printed: string[] = [];
+  private readonly printed: string[] = [];
+  private readonly codes = new Set<WarningCode>();
   private readonly reported = new Set<string>();
 
   /** `allowed` holds the codes that the user has waived. Their warnings are dropped. */
@@ -59,10 +60,31 @@ export class Warnings {
     const key = `${code} ${subject}`;
     if (this.allows(code) || this.reported.has(key)) return;
     this.reported.add(key);
-    const codes = [...this.allowed, code].map((each) => `"${each}"`).join(", ");
-    const whole = `${text}\nTo waive this warning: strict: { allow: [${codes}] }`;
+    this.codes.add(code);
+    const whole = `${text}\nTo waive this warning: ${this.optionFor([code])}`;
     this.texts.push(text);
     this.printed.push(whole);
     console.warn(`dynamo-simulator: ${whole}`);
   }
+
+  /** Returns lines that list the warnings so far, for the error of `strict`. */
+  linesToWaive(): string[] {
+    const all = this.codes.size > 1 ? [`To waive them all: ${this.optionFor(this.codes)}`] : [];
+    return [...this.printed.map(itemOf), ...all];
+  }
+
+  /** Returns lines that list the warnings so far, if any, for the error of a test that has failed. */
+  linesToExplain(): string[] {
+    if (this.texts.length === 0) return [];
+    return ["The test also had warnings, which may explain it:", ...this.texts.map(itemOf)];
+  }
+
+  private optionFor(codes: Iterable<WarningCode>): string {
+    const quoted = [...this.allowed, ...codes].map((each) => `"${each}"`);
+    return `strict: { allow: [${quoted.join(", ")}] }`;
+  }
+}
+
+function itemOf(text: string): string {
+  return `- ${text.replaceAll("\n", "\n  ")}`;
 }

@@ -5,6 +5,7 @@
  * mock that the run's own code installs is meant for that run, so it holds. That is why the date,
  * unlike the timers, is wrapped again at the start of a run and not before each turn.
  */
+import hooks from "node:perf_hooks";
 import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import type { Warnings } from "../../lib/own_code/warnings.ts";
 import { nodeProcess } from "./builtins.ts";
@@ -14,6 +15,7 @@ import { isWrapper, wrap } from "./routing.ts";
 
 /** How much further than real time a mock that follows real time may advance, as it does in steps. */
 const STEP_MS = 500;
+const DAY_MS = 86_400_000;
 
 /** For each wrapper of a mock's `Date.now`, the function that reads the overridden mock. */
 const overridden = new WeakMap<object, () => number>();
@@ -48,10 +50,16 @@ export function keepDateVirtual(): void {
   if (isNative(Date, "Date") || isNative(Date.now, "now")) routeDates();
 }
 
-/** Returns a function that tells whether a mock's date has been set since this call. */
+/**
+ * Returns a function that tells whether the test has set a mock's date, before or since this call.
+ * Fake timers that are given no date begin at 0 or at the real date.
+ */
 function watchMock(read: () => number): () => boolean {
   const [firstMs, firstUptime] = [read(), nodeProcess.uptime()];
+  const realMs = hooks.performance.timeOrigin + firstUptime * 1_000;
+  const isChosen = [0, realMs].every((usualMs) => Math.abs(firstMs - usualMs) > DAY_MS);
   return () => {
+    if (isChosen) return true;
     const movedMs = read() - firstMs;
     return movedMs < 0 || movedMs > (nodeProcess.uptime() - firstUptime) * 1_000 + STEP_MS;
   };

@@ -58,10 +58,37 @@ quietly("routes: one that always fails is warned of, with its error", async () =
   );
   assert.match(await warningsOf(() => [503, "no quorum"], ask), /failed with: no quorum$/);
   const hangs = () => statusOf("/bans", { signal: AbortSignal.timeout(50) });
-  assert.match(await warningsOf(() => new Promise(() => {}), hangs), /GET \/bans .* has run$/);
+  assert.match(
+    await warningsOf(() => new Promise(() => {}), hangs),
+    /GET \/bans .* has run. It never answered at all$/,
+  );
   const byMethod = ({ method }) => method === "GET" ? 200 : 500;
   const both = async () => [await statusOf("/a"), await statusOf("/a", { method: "PUT" })];
   assert.match(await warningsOf(byMethod, both), /^The route PUT \/a [^|]*$/);
+});
+
+quietly(
+  "routes: a refusal of bad input does not hide a mistake in the path of success",
+  async () => {
+    const ask = async () => [await statusOf("/bans?bad"), await statusOf("/bans")];
+    const failingWith = (fail) => ({ url }) => url.endsWith("bad") ? 400 : fail();
+    assert.match(await warningsOf(failingWith(throws), ask), /GET \/bans .* below 400.*'push'/);
+    const unreachable = () => Promise.reject(new TypeError("fetch failed"));
+    assert.equal(await warningsOf(failingWith(unreachable), ask), "");
+  },
+);
+
+quietly("a failure, and a condition that is never true, name the warnings so far", async () => {
+  const unreached = await errorOf(fuzz(CALM, async (cluster) => {
+    cluster.process("shop", () => serve(throws));
+    cluster.sometimes("banned", await statusOf("/bans") === 201);
+  }));
+  assert.match(unreached.message, /- banned\n[^]*failed every request.*'push'/);
+  const failed = await errorOf(fuzz(CALM, (cluster) => {
+    cluster.process("shop", () => {}, { restrat: true });
+    assert.fail("down");
+  }));
+  assert.match(failed.message, /may explain it:\n- process ignores the option 'restrat'/);
 });
 
 quietly("routes: no warning if one seed works, if few ask, or for a mock or a replay", async () => {
@@ -89,6 +116,7 @@ quietly("sometimes: the result counts seeds, and not their repeats or calls", as
     if (drawn < 0.5) lows.add(drawn);
     for (const isLow of [false, drawn < 0.5, drawn < 0.5, false]) cluster.sometimes("low", isLow);
     await cluster.process("job", () => {}).run(() => cluster.sometimes("__proto__", "yes"));
+    assert.deepEqual([1, 0].map((each) => cluster.sometimes("__proto__", each)), [true, false]);
   });
   assert.ok(runs > 10 && lows.size > 0 && lows.size < 10);
   assert.deepEqual(Object.entries(sometimes), [["low", lows.size], ["__proto__", 10]]);
@@ -111,7 +139,9 @@ quietly("sometimes: a condition that is never true fails fuzz, but not a replay"
 });
 
 quietly("sometimes: a condition that would always count as true is refused", async () => {
-  for (const args of [["a", () => false], ["a", Promise.resolve(false)], ["a"], [true, "a"]]) {
+  for (
+    const args of [["a", () => false], ["a", Promise.resolve(false)], ["a", []], ["a"], [true, "a"]]
+  ) {
     const swallows = (cluster) => Promise.try(() => cluster.sometimes(...args)).catch(() => {});
     await assert.rejects(fuzz(CALM, swallows), /sometimes needs a label and a value/);
   }
@@ -175,9 +205,32 @@ quietly("report: an answer that a crash or a timeout has lost is shown as lost",
   });
   assert.deepEqual(lines.slice(1), [
     "shop GET /paused → 201, which did not reach the caller",
+    "your test has caused a pause of process shop",
     "shop GET /open → no answer",
+    "your test has caused a crash of process shop",
   ]);
 });
+
+quietly(
+  "report: a late repeat stands in its place, and a refused connection is listed",
+  async () => {
+    const lines = await reportOf(async (cluster) => {
+      cluster.process("shop", () => serve(() => [200, "10"]));
+      for (const _ of [1, 2]) await statusOf("/price");
+      await cluster.client().put("price", "20");
+      await statusOf("/price");
+      cluster.crash("shop");
+      await statusOf("/price");
+    });
+    assert.deepEqual(lines.slice(1), [
+      "shop GET /price → 200 10 (2 times)",
+      "n1 put price = 20 without context → ok",
+      "shop GET /price → 200 10",
+      "your test has caused a crash of process shop",
+      "error: the connection to localhost:3000 was refused",
+    ]);
+  },
+);
 
 quietly("report: of many exchanges, it keeps the named, the failed and the latest", async () => {
   const lines = await reportOf(async (cluster) => {

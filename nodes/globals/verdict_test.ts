@@ -32,7 +32,7 @@ Deno.test("strict: the line that a warning prints waives that warning, and no ot
     [...(await errorOf(run(strict))).message.matchAll(/strict: { allow: (.*) }$/gm)]
       .map(([, list]) => JSON.parse(list));
   const both = await linesOf(true);
-  assert.deepEqual(both, [["undeclared-process"], ["returned-false"]]);
+  assert.deepEqual(both, [["undeclared-process"], ["returned-false"], both[0].concat(both[1])]);
   const one = await linesOf({ allow: both[0] });
   assert.deepEqual(one, [["undeclared-process", "returned-false"]]);
   assert.deepEqual((await run({ allow: one[0] })).warnings, []);
@@ -145,5 +145,23 @@ Deno.test("strict: with a library's own state waived, a test passes, and a failu
   assert.equal(ids, 30, "no seed runs twice");
   const { message } = await errorOf(fuzz({ ...options, strict }, run(false)));
   assert.match(message, /fails with 1 drawn fault[^]*failed in the same way[^]*in a new process/);
-  assert.doesNotMatch(message, /did not repeat/);
+  assert.doesNotMatch(message, /did not repeat|depends on something else/);
+});
+
+Deno.test("fuzz: a seed that fails for what an earlier one left says so, also if it repeats", async () => {
+  let latestMs = 0;
+  const { message } = await errorOf(
+    fuzz({ ...CALM, strict: { allow: ["not-repeatable"] } }, async (cluster) => {
+      await cluster.sleep(1_000 * cluster.random());
+      latestMs = Math.max(latestMs, Date.now());
+      assert.equal(latestMs, Date.now());
+    }),
+  );
+  assert.match(message, /If that seed alone passes, it depends on earlier runs/);
+});
+
+Deno.test("fuzz: two runs that differ only in a value's bytes say so", async () => {
+  let runs = 0;
+  const run = (cluster) => cluster.client().put("k", new Uint8Array([255, runs++]));
+  assert.match((await fuzz(CALM, run)).warnings[0], /2 B.*\n.*2 B.*\nThey differ in their bytes/);
 });

@@ -13,6 +13,12 @@ const STRICT = { nodes: 1, strict: true };
 const START_MS = Date.UTC(2025, 0, 1);
 const MOCKED_MS = Date.UTC(2031, 5, 1);
 const valueOf = async (run) => (await simulate(STRICT, run)).value;
+/** Returns the years that a run shows, and checks that the run warns of a mock that it overrides. */
+async function overriddenYears() {
+  const { value, warnings } = await simulate({ nodes: 1 }, years);
+  assert.match(warnings.join("|"), /^Seed 1 has ignored a mock of the date[^|]*$/);
+  return value;
+}
 const years = () => [new Date(), new Date(Date.now())].map((date) => date.getUTCFullYear());
 
 test("every way to read the date shows the time of the calling process", async () => {
@@ -108,7 +114,7 @@ const fuzzWith = (install) =>
 for (const [name, install] of Object.entries(MOCKS)) {
   test(`${name}: a mock from before the run is overridden, and one in the run holds`, async () => {
     const remove = install();
-    assert.deepEqual(await valueOf(years).finally(remove), [2025, 2025]);
+    assert.deepEqual(await overriddenYears().finally(remove), [2025, 2025]);
     await fuzzWith((cluster) => cluster.onEnd(install()));
   });
 }
@@ -116,7 +122,7 @@ for (const [name, install] of Object.entries(MOCKS)) {
 test("a mock that a seed leaves is overridden until the next seed installs it again", async () => {
   for (const install of [MOCKS.timekeeper, MOCKS.mockdate]) {
     await fuzzWith(install);
-    assert.deepEqual(await valueOf(years), [2025, 2025]);
+    assert.deepEqual(await overriddenYears(), [2025, 2025]);
     install()();
   }
 });
@@ -133,6 +139,13 @@ test("a mock of Date.now holds, and a date that has travelled moves with virtual
     return [stubbed, Date.now() - MOCKED_MS];
   });
   assert.deepEqual(seen, [7, 5_000]);
+});
+
+test("fake timers that were given no date are overridden without a warning", async () => {
+  for (const now of [0, Date.now()]) {
+    const { uninstall } = fakeTimers.install({ now, toFake: ["Date"] });
+    assert.deepEqual(await valueOf(years).finally(uninstall), [2025, 2025]);
+  }
 });
 
 test("setting a mock that the run overrides is warned of", async () => {

@@ -134,3 +134,8 @@ test("a remote Deno KV and Deno's other clients count as real sockets", async ()
   await refuses(() => remote.atomic().delete(["k"]).commit());
   remote.close();
 });
+
+test("a watch, for which a run cannot wait, is warned of", async () => {
+  const { warnings } = await simulate(ONE, () => withKv((kv) => kv.watch([["k"]]).cancel()));
+  assert.match(warnings.join("|"), /^Seed 1 has used watch of Deno KV[^|]*$/);
+});

@@ -20,10 +20,23 @@ const ERRORS_MAX = 3;
 const LATEST = 3;
 const TEXT_LENGTH_MAX = 100;
 
-/** Returns lines for the exchanges that most likely explain an error with the given message. */
-export function exchangeLines({ exchanges }: ExchangeLog, message: string): TimedLine[] {
-  const lines = grouped(
-    exchanges.map((each) => lineOf(each.atUs, describe(each), rankOf(each, message))),
+/**
+ * Returns lines for the exchanges that most likely explain an error with the given message.
+ * `writesUs` has the times of the writes to the store, in order. Equal exchanges share a line only
+ * if no write came between them, because the same answer after a write may be the bug.
+ */
+export function exchangeLines(
+  { exchanges }: ExchangeLog,
+  message: string,
+  writesUs: readonly number[],
+): TimedLine[] {
+  let writes = 0;
+  const periods = Map.groupBy(exchanges, ({ atUs }) => {
+    while ((writesUs[writes] ?? Infinity) < atUs) writes++;
+    return writes;
+  });
+  const lines = [...periods.values()].reverse().flatMap((period) =>
+    grouped(period.map((each) => lineOf(each.atUs, describe(each), rankOf(each, message))))
   );
   const ranked = lines.toSorted((a, b) => b.rank - a.rank);
   return [...new Set([...lines.slice(0, LATEST), ...ranked])].slice(0, EXCHANGES_MAX);

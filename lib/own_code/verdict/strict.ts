@@ -16,13 +16,14 @@ export async function verdictOf(
   setting: Setting,
   violation?: Violation,
 ): Promise<readonly string[]> {
-  const { strict, warnings: { texts, printed } } = setting;
+  const { strict, warnings } = setting;
+  const { texts } = warnings;
   if (strict) await waitForRace(setting, LATE_MS.usual, () => texts.length > 0);
   if (!strict || texts.length === 0) return texts;
   const lines = [
     ...violation === undefined ? [] : [violationLine(violation)],
     `With strict: true, this test fails for ${plural(texts.length, "warning")}:`,
-    ...printed.map((text) => `- ${text.replaceAll("\n", "\n  ")}`),
+    ...warnings.linesToWaive(),
   ];
   // `warnings` is not enumerable, or test runners would print the texts a second time.
   throw Object.defineProperty(new Error(lines.join("\n")), "warnings", { value: texts });

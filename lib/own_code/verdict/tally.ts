@@ -14,9 +14,8 @@ const IDLE_PROCESSES =
   "has written nothing. Check that your requests reach the right handler";
 const NEVER_ASKED = "was never asked in any seed, so its handlers were not tested. " +
   "Send your requests to its address, or do not start it";
-const NEVER_SERVED =
-  "has failed every request in every seed, with a status from 500 or no answer. " +
-  "If it is a mock that should fail, start it outside a process";
+const NEVER_SERVED = "has failed every request in every seed, with a status from 500 or no answer";
+const IF_MOCK = "If it is a mock that should fail, start it outside a process";
 const USE_SETUP =
   "Faults begin with your requests, and settle() and heal() end them for good: write a fixture in `setup`";
 
@@ -134,7 +133,8 @@ export class Tally {
       if (unused.some((name) => server.startsWith(serverName(name, "")))) continue;
       failing.add(server);
       const head = `The server of ${server}`;
-      if (uses.has("asked")) warnings.add("failing-server", `${head} ${NEVER_SERVED}`, server);
+      const failure = `${head} ${NEVER_SERVED}${this.routes.failureAt(server)}. ${IF_MOCK}`;
+      if (uses.has("asked")) warnings.add("failing-server", failure, server);
       else warnings.add("unused-server", `${head} ${NEVER_ASKED}`, server);
     }
     this.routes.warn(warnings, this.seeds, failing);

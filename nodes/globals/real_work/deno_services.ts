@@ -1,6 +1,7 @@
 /**
  * Holds virtual time during calls of Deno KV. The expiry of keys, queues and `Deno.cron` follow the
- * real clock inside the runtime, so a run would pass without reaching them. They cause a warning.
+ * real clock inside the runtime, so a run would pass without reaching them. They cause a warning,
+ * and so does `watch`, which may never report anything, so that a run cannot wait for it.
  */
 import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { type InRun, liveSandbox, type Real, routed, wrap } from "../routing.ts";
@@ -91,6 +92,14 @@ const MUTATE = noted((sandbox, mutations) => {
 const ENQUEUE = noted((sandbox) =>
   warnOfRealClock(sandbox, "a queue of Deno KV", "Mock enqueue, and call the handler yourself")
 );
+const WATCH = noted(({ live }) =>
+  live.warnings.add(
+    "race",
+    `Seed ${live.scenario.seed} has used watch of Deno KV, for which virtual time does not wait. So ` +
+      "a change may be reported late, or never. Poll with get, or mock watch",
+    "watch",
+  )
+);
 const CRON = noted((sandbox) =>
   warnOfRealClock(sandbox, "Deno.cron", "Call the job yourself, or use a library with timers")
 );
@@ -102,6 +111,7 @@ export function routeDenoServices(): void {
   wrap(Deno, "openKv", OPEN);
   for (const name of ["get", "getMany", "delete"]) wrap(kv, name, HELD);
   for (const name of ["set", "enqueue"] as const) wrap(kv, name, atomic(name));
+  wrap(kv, "watch", WATCH);
   wrap(Deno.KvListIterator?.prototype, "next", HELD);
   wrap(operation, "commit", HELD);
   wrap(operation, "set", SET);

@@ -112,7 +112,11 @@ class Listener {
 
   /** Connects a client's in-memory socket to this server. Returns false if the server is closed. */
   accept(client: MemoryHandle): boolean {
-    if (this.#owner === null) return false;
+    if (this.#owner === null) {
+      const { http, processName } = client.owner;
+      http.addError(processName, `the connection to ${this.#key} was refused`);
+      return false;
+    }
     const owner = this.#owner;
     const socket = accept(this.#server, owner, client);
     noteClient(owner, this.#key, this.#server, [client, socket]);
