@@ -144,7 +144,7 @@ export const TABLE = [
         QuicBidirectionalStream QuicConn QuicEndpoint QuicIncoming QuicListener QuicReceiveStream
         QuicSendStream serveHttp startTls upgradeWebTransport resolveDns stdin stdout stderr watchFs
         webgpu`,
-      "Deno.Kv": "watch listenQueue",
+      "Deno.Kv": "listenQueue",
     },
   },
   {
@@ -171,7 +171,7 @@ export const TABLE = [
     why: "Virtual time stands still during a call of Deno KV.",
     names: {
       Deno: "openKv KvListIterator",
-      "Deno.Kv": "get getMany set delete list",
+      "Deno.Kv": "get getMany set delete list watch",
       "Deno.AtomicOperation": "commit",
     },
   },

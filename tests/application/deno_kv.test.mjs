@@ -135,7 +135,21 @@ test("a remote Deno KV and Deno's other clients count as real sockets", async ()
   remote.close();
 });
 
-test("a watch, for which a run cannot wait, is warned of", async () => {
-  const { warnings } = await simulate(ONE, () => withKv((kv) => kv.watch([["k"]]).cancel()));
-  assert.match(warnings.join("|"), /^Seed 1 has used watch of Deno KV[^|]*$/);
+probe("a watch reports its keys at once, and then after each change of theirs", async () => {
+  const kv = await Deno.openKv(":memory:");
+  const reader = kv.watch([["a"], ["b"]]).getReader();
+  const next = async () => (await reader.read()).value?.map(({ value }) => value) ?? "ended";
+  const seen = [await next()];
+  await kv.set(["other"], 0);
+  for (const change of [() => kv.set(["a"], 1), () => kv.atomic().set(["b"], 2).commit()]) {
+    const reading = next();
+    await change();
+    seen.push(await reading);
+  }
+  await kv.delete(["a"]);
+  seen.push(await next());
+  await kv.watch([["a"]]).cancel();
+  const last = next();
+  kv.close();
+  return [...seen, await last];
 });

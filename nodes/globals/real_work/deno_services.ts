@@ -1,11 +1,11 @@
 /**
  * Holds virtual time during calls of Deno KV. The expiry of keys, queues and `Deno.cron` follow the
- * real clock inside the runtime, so a run would pass without reaching them. They cause a warning,
- * and so does `watch`, which may never report anything, so that a run cannot wait for it.
+ * real clock inside the runtime, so a run would pass without reaching them. They cause a warning.
  */
 import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { type InRun, liveSandbox, type Real, routed, wrap } from "../routing.ts";
 import { watched } from "../sockets/real_sockets.ts";
+import { wakeWatchers, WATCH } from "./kv_watch.ts";
 
 /** For each run, the first virtual time in µs at which a key that it has set should expire. */
 const firstExpiryUs = new WeakMap<Sandbox, number>();
@@ -41,6 +41,13 @@ const held: InRun = async (sandbox, args: unknown[], real) => {
 };
 
 const HELD = routed(held);
+
+/** The watchers are woken at once. Their reads are queued behind the change, and so see it. */
+const CHANGE = routed((sandbox, args, real) => {
+  const result = held(sandbox, args, real);
+  wakeWatchers(sandbox);
+  return result;
+});
 
 /** A remote KV counts as a real socket in each run that uses it, wherever it was opened. */
 const OPEN: ProxyHandler<Real> = {
@@ -92,14 +99,6 @@ const MUTATE = noted((sandbox, mutations) => {
 const ENQUEUE = noted((sandbox) =>
   warnOfRealClock(sandbox, "a queue of Deno KV", "Mock enqueue, and call the handler yourself")
 );
-const WATCH = noted(({ live }) =>
-  live.warnings.add(
-    "race",
-    `Seed ${live.scenario.seed} has used watch of Deno KV, for which virtual time does not wait. So ` +
-      "a change may be reported late, or never. Poll with get, or mock watch",
-    "watch",
-  )
-);
 const CRON = noted((sandbox) =>
   warnOfRealClock(sandbox, "Deno.cron", "Call the job yourself, or use a library with timers")
 );
@@ -109,11 +108,13 @@ export function routeDenoServices(): void {
   if (!("Deno" in globalThis)) return;
   const [kv, operation] = [Deno.Kv?.prototype, Deno.AtomicOperation?.prototype];
   wrap(Deno, "openKv", OPEN);
-  for (const name of ["get", "getMany", "delete"]) wrap(kv, name, HELD);
+  for (const name of ["get", "getMany"]) wrap(kv, name, HELD);
+  wrap(kv, "delete", CHANGE);
   for (const name of ["set", "enqueue"] as const) wrap(kv, name, atomic(name));
   wrap(kv, "watch", WATCH);
+  wrap(kv, "close", noted(wakeWatchers));
   wrap(Deno.KvListIterator?.prototype, "next", HELD);
-  wrap(operation, "commit", HELD);
+  wrap(operation, "commit", CHANGE);
   wrap(operation, "set", SET);
   wrap(operation, "mutate", MUTATE);
   wrap(operation, "enqueue", ENQUEUE);
