@@ -49,6 +49,8 @@ export function routeDates(): void {
     before.prototype.constructor = Date;
   }
   wrap(Date, "now", DATE_NOW);
+  // Fake timers replace `Temporal` together with `Date`. A mock of `Temporal` alone is left to hold.
+  if (before === Date) return;
   for (const [name, handler] of TEMPORAL_NOW) wrap(globalThis.Temporal?.Now, name, handler);
 }
 

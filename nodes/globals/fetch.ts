@@ -5,7 +5,7 @@
 import { STATUS_CODES } from "node:http";
 import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { askNode } from "./node_answers.ts";
-import { routed, wrap } from "./routing.ts";
+import { type Real, routed, wrap } from "./routing.ts";
 import { innerOf } from "./sockets/deno_slots.ts";
 import { DIALECT } from "./sockets/fetch_dialect.ts";
 import { warnOfOptions } from "./sockets/options.ts";
@@ -24,8 +24,10 @@ const REFUSED: PropertyDescriptor = {
 async function simulatedFetch(
   sandbox: Sandbox,
   args: Parameters<typeof fetch>,
+  real: Real,
 ): Promise<Response> {
   let request = new Request(...args);
+  if (/^(blob|data|file):/.test(request.url)) return await sandbox.hold(fetchWhole(real, request));
   const inner = innerOf(request)?.body;
   const isStream = inner ? inner.source === null : Symbol.asyncIterator in Object(args[1]?.body);
   warnOfOptions(sandbox, "fetch", args[1] ?? {});
@@ -42,6 +44,13 @@ async function simulatedFetch(
     if (redirects === REDIRECTS_MAX) throw DIALECT.badRedirect("endless");
     request = next;
   }
+}
+
+/** Fetches for real, and reads a clone, so that the response's body needs no more real time. */
+async function fetchWhole(real: Real, request: Request): Promise<Response> {
+  const response = await real(request) as Response;
+  await response.clone().arrayBuffer();
+  return response;
 }
 
 /** Gives a constructed response, and its clones, the traits of one that `fetch` has returned. */

@@ -44,10 +44,10 @@ const uuid: InRun = (sandbox) => uuidOf(sandbox, 4);
 
 /** Adds the callback form to a random function: the callback gets the result in a later turn. */
 function orCallback(draw: InRun): InRun {
-  return (sandbox, args: unknown[], real) => {
+  return (sandbox, args: unknown[], real, self) => {
     const callback = args.at(-1);
-    if (typeof callback !== "function") return draw(sandbox, args as never, real);
-    const result = draw(sandbox, args.slice(0, -1) as never, real);
+    if (typeof callback !== "function") return draw(sandbox, args as never, real, self);
+    const result = draw(sandbox, args.slice(0, -1) as never, real, self);
     setImmediate(() => callback(null, result));
     return undefined;
   };

@@ -10,7 +10,7 @@ export type Real = (...args: unknown[]) => unknown;
  * Simulates a call that came from a sandbox. `real` calls the original function outside the run,
  * because the original may itself use wrapped functions.
  */
-export type InRun = (sandbox: Sandbox, args: never, real: Real) => unknown;
+export type InRun = (sandbox: Sandbox, args: never, real: Real, self: object) => unknown;
 
 const wrappers = new WeakSet<object>();
 
@@ -91,7 +91,21 @@ export function routed(
         sandbox,
         args as never,
         (...given) => sandboxContext.run(undefined, Reflect.apply, real, self, given),
+        self,
       );
+    },
+  };
+}
+
+/** Returns a proxy handler that calls `note` for code in a run, and then the real function. */
+export function noted(
+  note: (sandbox: Sandbox, args: never[], self: object) => void,
+): ProxyHandler<Real> {
+  return {
+    apply(real, self, args) {
+      const sandbox = liveSandbox();
+      if (sandbox !== undefined) note(sandbox, args as never[], self);
+      return Reflect.apply(real, self, args);
     },
   };
 }

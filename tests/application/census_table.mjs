@@ -289,7 +289,7 @@ export const TABLE = [
     code: "not-repeatable",
     example: () => generateKeySync("hmac", { length: 64 }).export().toString("hex"),
     names: {
-      globalThis: "Event File PerformanceMark",
+      globalThis: "Event File FormData PerformanceMark",
       modules: "sqlite vm wasi",
       "node:crypto": `generateKeySync generateKeyPairSync generatePrimeSync createDiffieHellman
         createDiffieHellmanGroup createECDH createSign DiffieHellman DiffieHellmanGroup ECDH Sign
@@ -428,7 +428,7 @@ export const TABLE = [
         BigInt64Array BigUint64Array Blob Boolean btoa Buffer ByteLengthQueuingStrategy CloseEvent
         CountQueuingStrategy CryptoKey CustomEvent DataView decodeURI decodeURIComponent
         DisposableStack DOMException encodeURI encodeURIComponent Error ErrorEvent escape eval
-        EvalError EventTarget FinalizationRegistry Float16Array Float32Array Float64Array FormData
+        EvalError EventTarget FinalizationRegistry Float16Array Float32Array Float64Array
         Function Headers Infinity Int16Array Int32Array Int8Array isFinite isNaN Iterator JSON Map
         MessageEvent NaN Number Object parseFloat parseInt Promise Proxy QuotaExceededError
         RangeError ReadableByteStreamController ReadableStream ReadableStreamBYOBReader

@@ -141,6 +141,13 @@ test("a mock of Date.now holds, and a date that has travelled moves with virtual
   assert.deepEqual(seen, [7, 5_000]);
 });
 
+test("a mock of Temporal alone holds, although it is from before the run", async (t) => {
+  const { instant } = Temporal.Now;
+  t.after(() => Temporal.Now.instant = instant);
+  Temporal.Now.instant = () => Temporal.Instant.fromEpochMilliseconds(MOCKED_MS);
+  assert.equal(await valueOf(() => Temporal.Now.instant().epochMilliseconds), MOCKED_MS);
+});
+
 test("fake timers that were given no date are overridden without a warning", async () => {
   for (const now of [0, Date.now()]) {
     const { uninstall } = fakeTimers.install({ now, toFake: ["Date"] });

@@ -35,6 +35,8 @@ export const ANSWERS = {
   "rewrapped text": () => () => new Response(hello().body, { status: 201 }),
   "long JSON": () => () => Response.json("x".repeat(5000)),
   "stream": () => () => new Response(streamOf("a", "b")),
+  "stream with a header in Latin-1": () => () =>
+    new Response(streamOf("a"), { headers: { a: "é" } }),
   "stream of one piece": () => () => new Response(streamOf("a")),
   "stream of nothing": () => () => new Response(streamOf()),
   "stream with an empty piece": () => () => new Response(streamOf("a", "", "b")),
@@ -72,6 +74,15 @@ export const ANSWERS = {
   "rejection": () => () => Promise.reject(new RangeError()),
   "no parameter": () => (...args) => Response.json(args.length),
   "no response": () => () => "no response",
+  "imitation of a response": () => () =>
+    Object.create(Response.prototype, {
+      status: { value: 200 },
+      type: { value: "default" },
+      body: { value: null },
+      bodyUsed: { value: false },
+      headers: { value: new Headers() },
+      bytes: { value: () => bytes("hello") },
+    }),
   "length of the request": () => async (request) =>
     new Response(`${(await request.bytes()).length}`),
   "request read twice": () => async (request) =>

@@ -2,7 +2,7 @@
 import { probe } from "./probe.mjs";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { simulate } from "dynamo-simulator/simulation";
+import { fuzz, simulate } from "dynamo-simulator/simulation";
 
 const ONE = { nodes: 1 };
 
@@ -52,6 +52,61 @@ test("calls of Deno KV take effect in their order", () =>
       }
     })));
 
+probe("a call of Deno KV does not see a later change of its key", () =>
+  withKv(async (kv) => {
+    const key = ["k"];
+    const each = (call) => Promise.all([0, 1, 2].map((i) => (key[1] = i, call(i))));
+    await each((i) => kv.set(key, i));
+    const values = (await each(() => kv.get(key))).map(({ value }) => value);
+    return [
+      values,
+      await each(() => kv.delete(key)),
+      await Array.fromAsync(kv.list({ prefix: [] })),
+    ];
+  }));
+
+probe("a mock of atomic leaves the other calls alone", () =>
+  withKv(async (kv) => {
+    kv.atomic = assert.fail;
+    return (await kv.set(["k"], 1)).ok;
+  }));
+
+test("another request can come between two calls of Deno KV", async () => {
+  const sale = fuzz({ ...ONE, seeds: 5, kinds: [] }, () =>
+    withKv(async (kv) => {
+      await using server = Deno.serve({ port: 0 }, async () => {
+        const { value: isSold } = await kv.get(["seat"]);
+        await kv.set(["seat"], true);
+        return Response.json(!isSold);
+      });
+      const buy = async () => (await fetch(`http://localhost:${server.addr.port}`)).json();
+      assert.notDeepEqual(await Promise.all([buy(), buy()]), [true, true], "sold twice");
+    }));
+  await assert.rejects(sale, /sold twice/);
+});
+
+test("a call always fails if its KV is closed in the same turn", () =>
+  simulate(ONE, async () => {
+    for (let i = 0; i < 40; i++) {
+      let unawaited;
+      await withKv((kv) => void (unawaited = kv.set(["k"], 1)));
+      await assert.rejects(unawaited, { name: "BadResource" });
+    }
+  }));
+
+test("a long list is neither slow nor taken for polling", () =>
+  withKv(async (kv) => {
+    for (let part = 0; part < 12; part++) {
+      const operation = kv.atomic();
+      for (let i = 0; i < 1_000; i++) operation.set([part, i], i);
+      await operation.commit();
+    }
+    await simulate({ ...ONE, strict: true }, async (cluster) => {
+      assert.equal((await Array.fromAsync(kv.list({ prefix: [] }))).length, 12_000);
+      assert.ok(cluster.nowMs < 200, `${cluster.nowMs} ms`);
+    });
+  }));
+
 test("a result of Deno KV does not wake a crashed process", async () => {
   let isWoken = false;
   await warningsOf(async (kv, cluster) => {
@@ -89,6 +144,23 @@ test("an expiry is warned of only if Deno KV is used after it", async () => {
     assert.equal(await warningsOf(readAfter(4_000)), "");
     assert.match(await warningsOf(readAfter(6_000)), /expireIn/);
   }
+});
+
+test("an expiry is not warned of if its key was deleted or replaced in time", async () => {
+  const warningsAfter = (change) =>
+    warningsOf(async (kv, cluster) => {
+      await kv.set(["k"], 1, { expireIn: 5_000 });
+      await change(kv);
+      await cluster.sleep(6_000);
+      await kv.get(["k"]);
+    });
+  assert.equal(await warningsAfter((kv) => kv.delete(["k"])), "");
+  assert.equal(await warningsAfter((kv) => kv.set(["k"], 2)), "");
+  assert.equal(await warningsAfter((kv) => kv.set(["k"], 2, { expireIn: 9_000 })), "");
+  assert.match(await warningsAfter((kv) => kv.delete(["other"])), /expireIn/);
+  const refused = (kv) =>
+    kv.atomic().check({ key: ["k"], versionstamp: null }).delete(["k"]).commit();
+  assert.match(await warningsAfter(refused), /expireIn/);
 });
 
 test("a queue and a cron job are warned of", async () => {
@@ -152,4 +224,20 @@ probe("a watch reports its keys at once, and then after each change of theirs", 
   const last = next();
   kv.close();
   return [...seen, await last];
+});
+
+probe("a watch checks and copies its keys, and ends when its KV is disposed of", async () => {
+  const kv = await Deno.openKv(":memory:");
+  const keys = [["a"]];
+  const reader = kv.watch(keys).getReader();
+  keys[0] = ["b"];
+  await reader.read();
+  await kv.set(["a"], 1);
+  const { value: [{ value }] } = await reader.read();
+  assert.throws(() => kv.watch(Array(11).fill(["a"])));
+  const last = reader.read();
+  await new Promise((wake) => setTimeout(wake, 10));
+  kv[Symbol.dispose]();
+  assert.throws(() => kv.watch(keys), { name: "BadResource" });
+  return [value, (await last).done];
 });

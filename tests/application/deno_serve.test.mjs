@@ -167,6 +167,16 @@ for (const [name, hold] of Object.entries(HOLDS)) {
   }
 }
 
+probe("a read of a very long body fails after the answer", async () => {
+  let read;
+  await using server = Deno.serve(
+    FREE,
+    (request) => (read = outcomeOf(HOLDS["a read"](request)), hello()),
+  );
+  await textAt(urlOf(server), { method: "PUT", body: "x".repeat(3e6) });
+  return (await read).slice(0, 100);
+});
+
 probe("a long body is lost at the answer, unless it has a reader", async () => {
   let read;
   await using server = Deno.serve(FREE, (request) => (read = HOLDS["a clone"](request), hello()));

@@ -9,7 +9,7 @@ import { simulate } from "dynamo-simulator/simulation";
 
 const IS_DENO = "Deno" in globalThis;
 const ENCODERS = { gzip: zlib.gzipSync, br: zlib.brotliCompressSync, deflate: zlib.deflateSync };
-const SHOWN = /^(accept-encoding|user-agent|authorization|content-.*|transfer-encoding)$/;
+const SHOWN = /^(accept-encoding|user-agent|authorization|name|content-.*|transfer-encoding)$/;
 const failureOf = ({ name, message }) => `${name}: ${message}`;
 const textAt = (url, init) => fetch(url, init).then((response) => response.text());
 
@@ -57,6 +57,11 @@ const CALLS = {
   "a length without a body": (url) => textAt(url, { headers: { "content-length": "0" } }),
   "a stream with a length": (url) =>
     textAt(url, streaming(new Uint8Array(3), { "content-length": "3" })),
+  "a stream with a header in Latin-1": (url) =>
+    textAt(url, streaming(new Uint8Array(3), { name: "café" })),
+  "a data: URL": () => textAt("data:,tea"),
+  "a blob: URL": () => textAt(URL.createObjectURL(new Blob(["tea"]))),
+  "a file: URL": () => textAt(import.meta.url),
   "a stream of strings": (url) => textAt(url, streaming("abc")),
   "a user in the URL": (url) => textAt(url.replace("//", "//a:b%20c@")).catch(({ name }) => name),
   "gzip": (url) => textAt(`${url}/encoded/GZIP`),

@@ -3,11 +3,16 @@
  * never report anything. So a watch in a run reads its keys again after each change that the run makes.
  */
 import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
-import { liveSandbox, type Real } from "../routing.ts";
+import { type Real, routed } from "../routing.ts";
 import { sandboxContext } from "../sandbox_context.ts";
 
 /** For each run, what is called at the next change of any KV. */
 const waiting = new WeakMap<Sandbox, (() => void)[]>();
+
+/** Copies a key or a list of keys for later use, because the caller may reuse its arrays. */
+export function copyOfKeys<T>(keys: T): T {
+  return Array.isArray(keys) ? keys.map(copyOfKeys) as T : keys;
+}
 
 export function wakeWatchers({ main }: Sandbox): void {
   for (const wake of waiting.get(main)?.splice(0) ?? []) wake();
@@ -46,9 +51,8 @@ function watchIn(sandbox: Sandbox, kv: Deno.Kv, keys: readonly Deno.KvKey[]): Re
   });
 }
 
-export const WATCH: ProxyHandler<Real> = {
-  apply(real, kv, args) {
-    const sandbox = liveSandbox();
-    return sandbox === undefined ? Reflect.apply(real, kv, args) : watchIn(sandbox, kv, args[0]);
-  },
-};
+export const WATCH: ProxyHandler<Real> = routed((sandbox, args: [Deno.KvKey[]], real, kv) => {
+  // The real function checks the arguments, and whether the KV is open.
+  (real(...args) as ReadableStream).cancel();
+  return watchIn(sandbox, kv as Deno.Kv, copyOfKeys(args[0]));
+});

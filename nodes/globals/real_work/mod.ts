@@ -6,7 +6,8 @@ import http from "node:http";
 import { wrap } from "../routing.ts";
 import { routeComputations } from "./computations.ts";
 import { routeDenoFiles } from "./deno_files.ts";
-import { routeDenoServices } from "./deno_services.ts";
+import { routeDenoKv } from "./deno_kv.ts";
+import { routeDenoSchedules } from "./deno_schedules.ts";
 import { routeNodeFiles } from "./node_files.ts";
 import { callingSandbox } from "./races.ts";
 
@@ -14,7 +15,8 @@ export function routeRealWork(): void {
   routeComputations();
   routeNodeFiles();
   routeDenoFiles();
-  routeDenoServices();
+  routeDenoKv();
+  routeDenoSchedules();
   // A handler that a timeout has overtaken may make no other wrapped call than to respond on its
   // closed socket. So responding checks for a race too.
   for (const name of ["writeHead", "end"]) {

@@ -9,7 +9,7 @@ import { noteError } from "../logged_errors.ts";
 import { sandboxContext } from "../sandbox_context.ts";
 import { IncomingRequest } from "./deno_request.ts";
 import { innerOf } from "./deno_slots.ts";
-import { WITHOUT_BODY } from "./server_fetch.ts";
+import { sendHead, WITHOUT_BODY } from "./server_fetch.ts";
 
 interface Service {
   readonly addr: Deno.Addr;
@@ -86,6 +86,11 @@ function checked(response: unknown): Response {
       "Return value from serve handler must be a response or a promise resolving to a response",
     );
   }
+  if (innerOf(response) === undefined) {
+    throw new TypeError(
+      "Return value from serve handler must be a Response constructed via the Response constructor in this realm",
+    );
+  }
   if (response.type === "error") {
     throw new TypeError(
       "Return value from serve handler must not be an error response (like Response.error())",
@@ -146,7 +151,7 @@ async function sendStream(body: ReadableStream<unknown>, reply: ServerResponse):
   let bytesLeft = reply.req.method === "HEAD"
     ? 0
     : Number(reply.getHeader("content-length") ?? Infinity);
-  reply.flushHeaders();
+  sendHead(reply);
   while (bytesLeft > 0) {
     const { done, value } = await reader.read();
     if (done || reply.destroyed) break;

@@ -13,6 +13,8 @@ import { headersOf } from "./server_fetch.ts";
 
 /** Deno's first read from a connection takes this many bytes. A longer request is streamed. */
 const FIRST_READ_BYTES = 512;
+/** Once a request is closed, Deno lets a read that has begun take about this many more bytes. */
+const LATE_BYTES_MAX = 262_144;
 const NO_URL = "http://localhost";
 
 export const requestsInMemory = new WeakSet<Request>();
@@ -29,8 +31,8 @@ export class IncomingRequest {
   #body: InnerBody | null | undefined;
   #onCancel: (() => void) | undefined;
   #state: "open" | "cancelled" | "closed" = "open";
-  /** True if the request was closed while nothing was reading its body. */
-  #isBodyDropped = false;
+  /** How many more bytes of the body can be read. Negative once the body is lost. */
+  #bytesLeft = Infinity;
 
   constructor(message: IncomingMessage, addr: Deno.Addr) {
     this.#message = message;
@@ -79,7 +81,7 @@ export class IncomingRequest {
     if (this.method === "GET" || this.method === "HEAD") return this.#body = null;
     const body = isShort(message)
       ? message.read() ?? new Uint8Array()
-      : streamOf(message, () => this.#isBodyDropped);
+      : streamOf(message, (bytes) => (this.#bytesLeft -= bytes) >= 0);
     return this.#body = innerOf(new Request(NO_URL, { method: "POST", body }))?.body ?? null;
   }
 
@@ -106,9 +108,10 @@ export class IncomingRequest {
   /** Deno aborts the signal even after a success, and resolves `completed` even after a failure. */
   close(): void {
     this.#state = "closed";
-    this.#isBodyDropped = !this.#body?.unusable();
+    const hasReader = this.#body?.unusable();
+    this.#bytesLeft = hasReader ? LATE_BYTES_MAX : -1;
     // `node:http` discards the rest of a body unless a read has begun before the response ends.
-    if (!this.#isBodyDropped) this.#message.read(0);
+    if (hasReader) this.#message.read(0);
     this.#completed?.resolve();
     this.#onCancel?.();
   }
@@ -137,8 +140,14 @@ function isShort({ complete, url, rawHeaders, readableLength }: IncomingMessage)
   return complete && headBytes + readableLength <= FIRST_READ_BYTES;
 }
 
-/** Returns the request's body as a stream that reads on demand, so an ignored body is discarded. */
-function streamOf(message: IncomingMessage, isDropped: () => boolean): ReadableStream<Uint8Array> {
+/**
+ * Returns the request's body as a stream that reads on demand, so an ignored body is discarded.
+ * `take` is told of the bytes that were read, and returns false if the body is lost.
+ */
+function streamOf(
+  message: IncomingMessage,
+  take: (bytes: number) => boolean,
+): ReadableStream<Uint8Array> {
   let chunks: AsyncIterator<Uint8Array> | undefined;
   const fail = (): never => {
     throw new Deno.errors.BadResource(
@@ -148,9 +157,10 @@ function streamOf(message: IncomingMessage, isDropped: () => boolean): ReadableS
   const body = new ReadableStream({
     type: "bytes",
     async pull(stream) {
-      if (isDropped()) fail();
+      if (!take(0)) fail();
       chunks ??= message.iterator({ destroyOnReturn: false });
       const { done, value } = await chunks.next().catch(fail);
+      if (!take(value?.length ?? 0)) fail();
       if (!done) return stream.enqueue(new Uint8Array(value));
       stream.close();
       stream.byobRequest?.respond(0);

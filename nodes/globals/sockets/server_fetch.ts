@@ -85,9 +85,14 @@ function exchange(
       request.end(body);
       return;
     }
-    request.flushHeaders();
+    sendHead(request);
     Readable.from(piecesOf(body)).on("error", (error) => request.destroy(error)).pipe(request);
   });
+}
+
+/** Sends the headers at once. Deno's `flushHeaders` would encode them as UTF-8, not as Latin-1. */
+export function sendHead(message: http.OutgoingMessage): void {
+  message.write(new Uint8Array());
 }
 
 /** Reacts to an abort once the sandbox can run, as another process may have aborted the signal. */
