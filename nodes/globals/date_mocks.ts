@@ -15,6 +15,8 @@ import { isWrapper, wrap } from "./routing.ts";
 
 /** How much further than real time a mock that follows real time may advance, as it does in steps. */
 const STEP_MS = 500;
+/** How far a test may advance fake timers without having chosen a date. */
+const ADVANCE_MS = 60_000;
 const DAY_MS = 86_400_000;
 
 /** For each wrapper of a mock's `Date.now`, the function that reads the overridden mock. */
@@ -28,18 +30,22 @@ function isNative(value: unknown, name: string): boolean {
     Function.prototype.toString.call(value).startsWith(`function ${name}() { [native code]`);
 }
 
+function isMock(value: unknown, name: string): boolean {
+  return typeof value === "function" && !isWrapper(value) && !isNative(value, name);
+}
+
 /** Wraps the date, whether it is the runtime's or a mock. */
 export function overrideDate(): void {
   const [mock, { now }] = [Date, Date];
   const read = (): number => now.call(mock);
-  const isMock = typeof now === "function" && !isWrapper(now) && !isNative(now, "now");
-  if (isMock && !isWrapper(mock) && !isNative(mock, "Date")) {
+  const isMocked = isMock(now, "now");
+  if (isMocked && isMock(mock, "Date")) {
     // Libraries such as timekeeper have one mock of `Date`, whose `now` keeps this wrapper. So the
     // wrapper gives way when a run installs that mock again.
     wrap(mock, "now", clock("date", (sandbox) => Date === mock ? read() : dateOf(sandbox)));
   }
   routeDates();
-  if (isMock) overridden.set(Date.now, read);
+  if (isMocked) overridden.set(Date.now, read);
 }
 
 /**
@@ -56,8 +62,10 @@ export function keepDateVirtual(): void {
  */
 function watchMock(read: () => number): () => boolean {
   const [firstMs, firstUptime] = [read(), nodeProcess.uptime()];
-  const realMs = hooks.performance.timeOrigin + firstUptime * 1_000;
-  const isChosen = [0, realMs].every((usualMs) => Math.abs(firstMs - usualMs) > DAY_MS);
+  // The real date of such timers is that of their installation, which may be long ago.
+  const sinceStartMs = firstMs - hooks.performance.timeOrigin;
+  const isReal = sinceStartMs > -ADVANCE_MS && sinceStartMs < firstUptime * 1_000 + ADVANCE_MS;
+  const isChosen = !isReal && Math.abs(firstMs) > DAY_MS;
   return () => {
     if (isChosen) return true;
     const movedMs = read() - firstMs;
@@ -73,11 +81,10 @@ function watchMock(read: () => number): () => boolean {
 export function beginDate(main: Sandbox): void {
   overrideDate();
   const { warnings, scenario } = main.live;
-  const [date, { now }] = [Date, Date];
-  const read = overridden.get(now);
+  const read = overridden.get(Date.now);
   const wasSet = read && watchMock(read);
   main.onEnd(() => {
-    if (Date !== date || Date.now !== now) {
+    if (isMock(Date, "Date") || isMock(Date.now, "now")) {
       leftIn.add(warnings);
     } else if (wasSet !== undefined && main.hasReadDate && (leftIn.has(warnings) || wasSet())) {
       warnings.add(

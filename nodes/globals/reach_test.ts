@@ -96,7 +96,7 @@ quietly("routes: no warning if one seed works, if few ask, or for a mock or a re
   const rarely = (_, { random }) => random() < 0.3 ? 404 : 500;
   assert.equal(await warningsOf(rarely, ask, { seeds: 12 }), "");
   assert.equal(
-    await warningsOf(throws, ({ random }) => random() < 0.3 && ask(), { seeds: 12 }),
+    await warningsOf(() => 503, ({ random }) => random() < 0.3 && ask(), { seeds: 12 }),
     "",
   );
   assert.equal(await warningsOf(throws, ask, { from: 3, seeds: 1 }), "");
@@ -105,6 +105,48 @@ quietly("routes: no warning if one seed works, if few ask, or for a mock or a re
   const asFastify = () => [500, '{"message":"ban is not a function"}'];
   assert.match(await warningsOf(asFastify, ask, { isInProcess: false }), /^The route GET/);
   assert.match(await warningsOf(throws, ask, { isInProcess: false }), /^The route GET \/bans was/);
+});
+
+quietly("routes: a mistake is warned of even if few seeds get as far as its route", async () => {
+  const ask = ({ random }) => random() < 0.3 && statusOf("/bans");
+  assert.match(await warningsOf(throws, ask, { seeds: 12 }), /GET \/bans .* in [2-5] of 12 seeds/);
+  const asFastify = () => [500, "Cannot destructure property 'name' of 'user' as it is undefined"];
+  assert.match(await warningsOf(asFastify, ask, { seeds: 12 }), /GET \/bans /);
+});
+
+quietly("routes: each is warned of with its own error", async () => {
+  const { warnings } = await fuzz({ ...CALM, seeds: 8 }, async (cluster) => {
+    cluster.process("shop", () => {
+      serve(({ url }) =>
+        url === "/" ? 200 : url === "/a" ? Promise.reject(new Error("no list")) : throws()
+      );
+    });
+    await Promise.all(["/", "/a", "/b"].map((path) => statusOf(path)));
+  });
+  assert.match(
+    warnings.toSorted().join("|"),
+    /^[^|]*GET \/a [^|]*no list\|[^|]*GET \/b [^|]*'push'\)$/,
+  );
+});
+
+/** Serves an answer that begins at once, and that `end` ends a millisecond later. */
+const streaming = (end) => async (cluster) => {
+  cluster.process("shop", () =>
+    http.createServer(async (_, reply) => {
+      reply.write("id");
+      await cluster.sleep(1);
+      end(reply, cluster);
+    }).listen(3000));
+  await statusOf("/export");
+  await cluster.sleep(5);
+};
+
+quietly("routes: an answer that a mistake breaks off is no success", async () => {
+  const warned = async (end) => (await fuzz(CALM, streaming(end))).warnings.join();
+  const breaks = (reply) => [console.error(new TypeError("no rows")), reply.destroy()];
+  assert.match(await warned(breaks), /GET \/export .*no rows$/);
+  assert.equal(await warned((reply) => reply.destroy()), "");
+  assert.equal(await warned((reply) => [console.error(new TypeError("logged")), reply.end()]), "");
 });
 
 quietly("sometimes: the result counts seeds, and not their repeats or calls", async () => {
@@ -209,6 +251,65 @@ quietly("report: an answer that a crash or a timeout has lost is shown as lost",
     "shop GET /open → no answer",
     "your test has caused a crash of process shop",
   ]);
+});
+
+quietly("report: an answer that has broken off is marked, and an open one is not", async () => {
+  const lineOf = async (end) => (await reportOf(streaming(end)))[1];
+  for (const end of [(reply) => reply.destroy(), (_, cluster) => cluster.crash("shop")]) {
+    assert.equal(await lineOf(end), "shop GET /export → 200 id, which broke off");
+  }
+  assert.equal(await lineOf(() => {}), "shop GET /export → 200 id");
+  assert.equal(
+    await lineOf((reply) => reply.end("\r\n100\r\né")),
+    "shop GET /export → 200 id 100 é",
+  );
+});
+
+quietly("report: a cut is marked, and does not make different requests one", async () => {
+  const lines = await reportOf(async (cluster) => {
+    cluster.process(
+      "shop",
+      () => serve(({ url }) => [200, url === "/list" ? "a".repeat(3000) + "z" : ""]),
+    );
+    for (const id of [1, 2]) {
+      await statusOf("/pay", { method: "POST", body: "a".repeat(80) + id + "z".repeat(80) });
+    }
+    await statusOf("/list");
+    await statusOf("/pay", { method: "POST", body: "5", headers: { cookie: "x".repeat(2500) } });
+  });
+  assert.equal(lines[1], lines[2]);
+  assert.match(lines[3], /→ 200 a+…a+…$/);
+  assert.equal(lines[4], "shop POST /pay … → 200");
+});
+
+quietly("report: a read stands after the change before it, and a named path is kept", async () => {
+  const lines = await reportOf(async (cluster) => {
+    cluster.process("shop", () => serve(() => 200));
+    await statusOf("/balance/ann");
+    for (const value of [..."abcdefghijkl", "on", "off"]) {
+      await statusOf(`/flag/${value}`, { method: "PUT" });
+      await statusOf("/flag");
+    }
+    return "wrong at /balance/ann";
+  });
+  assert.equal(lines[1], "shop GET /balance/ann → 200");
+  assert.deepEqual(lines.slice(-2), ["shop PUT /flag/off → 200", "shop GET /flag → 200"]);
+});
+
+quietly("report: an answer whose beginning has arrived is not shown as lost", async () => {
+  const lines = await reportOf(async (cluster) => {
+    cluster.process("shop", () =>
+      http.createServer((_, reply) => {
+        reply.flushHeaders();
+        cluster.pause("shop");
+        reply.end();
+      }).listen(3000));
+    assert.equal(await statusOf("/half"), 200);
+  });
+  assert.ok(
+    lines.includes("shop GET /half → 200, which reached the caller only in part"),
+    `${lines}`,
+  );
 });
 
 quietly(

@@ -155,6 +155,21 @@ test("fake timers that were given no date are overridden without a warning", asy
   }
 });
 
+test("a mock that is set to later today is warned of", async () => {
+  const { uninstall } = fakeTimers.install({ now: Date.now() + 7_200_000, toFake: ["Date"] });
+  await overriddenYears().finally(uninstall);
+});
+
+test("an overridden mock is warned of although the run removes it", async () => {
+  const clock = fakeTimers.install({ toFake: ["Date"] });
+  const { warnings } = await simulate({ nodes: 1 }, (cluster) => {
+    clock.setSystemTime(MOCKED_MS);
+    cluster.onEnd(clock.uninstall);
+    return years();
+  });
+  assert.match(warnings.join(), /ignored a mock of the date/);
+});
+
 test("setting a mock that the run overrides is warned of", async () => {
   let clock;
   const set = (ms) => async (cluster) => {

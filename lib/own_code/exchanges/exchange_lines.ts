@@ -1,6 +1,7 @@
 /** Describes the exchanges with the user's own servers, and their errors, for an error message. */
 import { shorten } from "../../text/format.ts";
-import { bodyOf, type Exchange, type ExchangeLog, SERVER_ERROR } from "./exchange_log.ts";
+import { type Exchange, type ExchangeLog, SERVER_ERROR } from "./exchange_log.ts";
+import { bodyOf } from "./message_body.ts";
 
 /** One line of a report, for one or more events that read the same. */
 export interface TimedLine {
@@ -12,6 +13,8 @@ export interface TimedLine {
 
 interface RankedLine extends TimedLine {
   readonly rank: number;
+  /** The text before it was shortened. Only lines that agree in it are joined. */
+  readonly whole: string;
 }
 
 const EXCHANGES_MAX = 10;
@@ -23,20 +26,33 @@ const TEXT_LENGTH_MAX = 100;
 /**
  * Returns lines for the exchanges that most likely explain an error with the given message.
  * `writesUs` has the times of the writes to the store, in order. Equal exchanges share a line only
- * if no write came between them, because the same answer after a write may be the bug.
+ * if neither such a write nor another change to a server came between them, because the same answer
+ * after a change may be the bug.
  */
 export function exchangeLines(
   { exchanges }: ExchangeLog,
   message: string,
   writesUs: readonly number[],
 ): TimedLine[] {
-  let writes = 0;
-  const periods = Map.groupBy(exchanges, ({ atUs }) => {
+  let [writes, changes, lastChange] = [0, 0, ""];
+  const periods = Map.groupBy(exchanges, ({ atUs, method, target, request }) => {
     while ((writesUs[writes] ?? Infinity) < atUs) writes++;
-    return writes;
+    const change = method === "GET" ? lastChange : `${method} ${target} ${bodyOf(request)}`;
+    if (change !== lastChange) changes++;
+    lastChange = change;
+    return writes + changes;
   });
   const lines = [...periods.values()].reverse().flatMap((period) =>
-    grouped(period.map((each) => lineOf(each.atUs, describe(each), rankOf(each, message))))
+    grouped(
+      period.map((each) =>
+        lineOf(
+          each.atUs,
+          describe(each, TEXT_LENGTH_MAX),
+          rankOf(each, message),
+          describe(each, Infinity),
+        )
+      ),
+    )
   );
   const ranked = lines.toSorted((a, b) => b.rank - a.rank);
   return [...new Set([...lines.slice(0, LATEST), ...ranked])].slice(0, EXCHANGES_MAX);
@@ -51,21 +67,22 @@ export function errorLines({ errors }: ExchangeLog): TimedLine[] {
 
 /** Each criterion outweighs all later ones together. */
 function rankOf(exchange: Exchange, message: string): number {
-  const { method, target, status, bytesUnreceived } = exchange;
+  const { method, target, status } = exchange;
   const names = `${target} ${bodyOf(exchange.request)} ${bodyOf(exchange.answer)}`.split(/[^\w-]+/);
   const words = new Set(message.split(/[^\w-]+/));
-  const isNamed = names.some((name) => /\d/.test(name) && words.has(name));
-  const isUnusual = status === null || status >= SERVER_ERROR || bytesUnreceived > 0;
+  const isNamed = (target !== "/" && message.includes(target)) ||
+    names.some((name) => /\d/.test(name) && words.has(name));
+  const isUnusual = status === null || status >= SERVER_ERROR || lossOf(exchange) !== "";
   return (isNamed ? 4 : 0) + (isUnusual ? 2 : 0) + (method === "GET" ? 0 : 1);
 }
 
-function lineOf(atUs: number, text: string, rank: number): RankedLine {
-  return { atUs, text, rank, count: 1, lastAtUs: atUs };
+function lineOf(atUs: number, text: string, rank: number, whole = text): RankedLine {
+  return { atUs, text, whole, rank, count: 1, lastAtUs: atUs };
 }
 
 /** Joins the lines that have the same text, and returns them with the latest first. */
 function grouped(lines: readonly RankedLine[]): RankedLine[] {
-  return [...Map.groupBy(lines, ({ text }) => text).values()]
+  return [...Map.groupBy(lines, ({ whole }) => whole).values()]
     .map((alike) => ({
       ...alike[0] as RankedLine,
       count: alike.length,
@@ -74,15 +91,21 @@ function grouped(lines: readonly RankedLine[]): RankedLine[] {
     .sort((a, b) => b.lastAtUs - a.lastAtUs);
 }
 
-function describe(exchange: Exchange): string {
+function describe(exchange: Exchange, lengthMax: number): string {
   const { callingProcess, servingProcess, address, method, target, status } = exchange;
-  const asked = `${method} ${shown(target)} ${shown(bodyOf(exchange.request))}`.trim();
-  const lost = exchange.bytesUnreceived > 0 ? ", which did not reach the caller" : "";
-  const answer = `${status} ${shown(bodyOf(exchange.answer))}`.trim() + lost;
-  const receiver = servingProcess ?? address;
-  return `${senderOf(callingProcess)}${receiver} ${asked} → ${
-    status === null ? "no answer" : answer
-  }`;
+  const short = (text: string): string => shown(text, lengthMax);
+  const asked = `${method} ${short(target)} ${short(bodyOf(exchange.request))}`.trim();
+  const answer = status === null
+    ? "no answer"
+    : `${status} ${short(bodyOf(exchange.answer))}`.trim() + lossOf(exchange);
+  return `${senderOf(callingProcess)}${servingProcess ?? address} ${asked} → ${answer}`;
+}
+
+/** Returns a remark on an answer that the caller has not got in full, or else "". */
+function lossOf({ bytesUnreceived, hasArrived, brokeOffAtUs }: Exchange): string {
+  if (bytesUnreceived > 0 && !hasArrived) return ", which did not reach the caller";
+  if (brokeOffAtUs !== undefined) return ", which broke off";
+  return bytesUnreceived > 0 ? ", which reached the caller only in part" : "";
 }
 
 export function senderOf(process: string | undefined): string {

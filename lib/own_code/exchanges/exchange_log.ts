@@ -18,7 +18,7 @@ export interface Exchange extends ServerEnd {
   readonly method: string;
   /** The path and the query. */
   readonly target: string;
-  /** The beginning of the request as it was sent, with its head. */
+  /** The beginning of the request as it was sent, with its head. Each character is one byte. */
   request: string;
   /** The beginning of the answer, likewise. */
   answer: string;
@@ -27,6 +27,10 @@ export interface Exchange extends ServerEnd {
   answeredAtUs: number;
   /** The bytes of the answer that the server has written and the caller has not received. */
   bytesUnreceived: number;
+  /** True once the caller has received a part of the answer. */
+  hasArrived?: boolean;
+  /** The time at which the server closed the connection amid the answer, if it did. */
+  brokeOffAtUs?: number;
 }
 
 interface ReportedError {
@@ -36,9 +40,11 @@ interface ReportedError {
   readonly text: string;
 }
 
-/** The most characters that are kept of a request or an answer: a usual head, and some body. */
+/** The most bytes that are kept of a request or an answer: a usual head, and some body. */
 export const KEPT_MAX = 2_048;
 export const SERVER_ERROR = 500;
+/** After this status, the connection carries another protocol, whose bytes are no answer. */
+const SWITCHING = 101;
 
 const REQUEST_LINE = /^([A-Z-]+) (\S+) HTTP\/1\.[01]\r\n/;
 const STATUS_LINE = /^HTTP\/1\.[01] (\d{3})/;
@@ -108,25 +114,18 @@ class ConnectionLog {
     }
     if (this.answering === undefined) return status;
     if (this.answering.answer.length < KEPT_MAX) this.answering.answer += text;
-    this.answering.bytesUnreceived += bytes;
+    const isAnswer = status !== null || this.answering.status !== SWITCHING;
+    if (isAnswer) this.answering.bytesUnreceived += bytes;
     return status;
   }
 
-  onAnswerReceived(bytes: number): void {
-    if (this.answering) this.answering.bytesUnreceived -= bytes;
+  onAnswerBrokenOff(): void {
+    if (this.answering) this.answering.brokeOffAtUs = this.log.nowUs;
   }
-}
 
-/**
- * Returns the beginning of the body of a request or an answer as one line of text, or "" if the body
- * is empty or no text. Of an error page in HTML, as Express sends it, it returns only the error.
- */
-export function bodyOf(message: string): string {
-  const [, head = "", rest = ""] = /^([^]*?)\r\n\r\n([^]*)/.exec(message) ?? [];
-  const isChunked = /^transfer-encoding: *chunked/im.test(head);
-  const body = isChunked ? rest.replace(/(^|\r\n)[\da-f]+\r\n(\r\n$)?|\r\n$/gi, "") : rest;
-  if (/^content-encoding:/im.test(head) || /[\0\ufffd]/.test(body.slice(0, 100))) return "";
-  const [, error] = /^<!DOCTYPE html>[^]*<pre>(.*?)</.exec(body) ?? [];
-  const text = error?.replace(/&#(\d+);/g, (_, code) => String.fromCharCode(code)) ?? body;
-  return text.replace(/\s+/g, " ").trim();
+  onAnswerReceived(bytes: number): void {
+    if (this.answering === undefined) return;
+    this.answering.bytesUnreceived -= bytes;
+    this.answering.hasArrived = true;
+  }
 }

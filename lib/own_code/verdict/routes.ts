@@ -4,12 +4,12 @@
  */
 import { shown } from "../exchanges/exchange_lines.ts";
 import {
-  bodyOf,
   type Exchange,
   type ExchangeLog,
   SERVER_ERROR,
   serverName,
 } from "../exchanges/exchange_log.ts";
+import { bodyOf } from "../exchanges/message_body.ts";
 import type { Warnings } from "../warnings.ts";
 
 interface Route {
@@ -19,7 +19,10 @@ interface Route {
   seeds: number;
   /** The number of seeds in which it has failed with a programming mistake. */
   mistakes: number;
-  /** The lowest status that the route has answered with, or Infinity if it has never answered. */
+  /**
+   * The lowest status that the route has answered with, or Infinity if it has never answered. An
+   * answer that broke off counts as a refusal, because a server may end an endless stream that way.
+   */
   lowestStatus: number;
   /** An error or a body with which the route has failed, or "" if none is known. */
   cause: string;
@@ -32,7 +35,7 @@ const CLIENT_ERROR = 400;
  * name, so the usual messages count as well.
  */
 const MISTAKE =
-  /\b(Reference|Assertion)Error\b|\bTypeError: (?!fetch failed|terminated|error )|Cannot (read|set) prop|is not (defined|a function)/i;
+  /\b(Reference|Assertion)Error\b|\bTypeError: (?!fetch failed|terminated|error )|Cannot (read|set|destructure) prop|Cannot convert undefined|before initialization|to constant variable|is not (defined|iterable|a function|a constructor)/i;
 /** How long before or after an answer its error may be logged, in µs. Express logs afterwards. */
 const LOGGED_WITHIN_US = 100;
 const CAUSE_LENGTH_MAX = 200;
@@ -48,8 +51,9 @@ export class Routes {
         { server, seeds: 0, mistakes: 0, lowestStatus: Infinity, cause: "" };
       this.routes.set(name, route);
       route.seeds++;
-      for (const { status } of exchanges) {
-        route.lowestStatus = Math.min(route.lowestStatus, status ?? Infinity);
+      for (const { status, brokeOffAtUs } of exchanges) {
+        const least = brokeOffAtUs === undefined ? 0 : CLIENT_ERROR;
+        route.lowestStatus = Math.min(route.lowestStatus, Math.max(least, status ?? Infinity));
       }
       if (route.lowestStatus < CLIENT_ERROR) continue;
       const causes = exchanges.map((each) => causeOf(each, log));
@@ -71,16 +75,20 @@ export class Routes {
     if (allSeeds === 1) return;
     for (const [name, route] of this.routes) {
       const { server, seeds, mistakes, lowestStatus } = route;
-      if (lowestStatus < CLIENT_ERROR || seeds <= allSeeds / 2) continue;
+      if (lowestStatus < CLIENT_ERROR) continue;
       if (server !== null && failingServers.has(server)) continue;
-      // Two routes may be meant not to succeed: one that refuses what the test sends, and one of a
-      // mock outside a process. They count only if a programming mistake keeps failing them.
+      // Three kinds of routes may fail for a good reason: one that refuses what the test sends, one
+      // of a mock outside a process, and one that was asked so seldom that a fault met each request.
+      // They count only if a programming mistake keeps failing them.
       const hasRefused = lowestStatus < SERVER_ERROR;
-      if ((hasRefused || server === null) && mistakes <= allSeeds / 2) continue;
+      const mayFail = hasRefused || server === null || seeds <= allSeeds / 2;
+      if (mayFail && mistakes <= Math.max(1, seeds / 2)) continue;
       warnings.add(
         "failing-route",
-        `The route ${name} was asked in ${seeds} of ${allSeeds} seeds, and never answered with a ` +
-          `status below ${hasRefused ? CLIENT_ERROR : SERVER_ERROR}, so no check of its success ` +
+        `The route ${name} was asked in ${seeds} of ${allSeeds} seeds, and never gave a whole ` +
+          `answer with a status below ${
+            hasRefused ? CLIENT_ERROR : SERVER_ERROR
+          }, so no check of its success ` +
           `has run${failureOf(route)}`,
         name,
       );
@@ -101,12 +109,14 @@ function routeOf({ method, target, servingProcess }: Exchange): string {
 }
 
 function causeOf(
-  { status, answer, answeredAtUs, servingProcess }: Exchange,
+  { status, answer, answeredAtUs, brokeOffAtUs, servingProcess }: Exchange,
   log: ExchangeLog,
 ): string {
-  if (status === null || status < SERVER_ERROR) return "";
-  const logged = log.errors.find(({ process, atUs }) =>
-    process === servingProcess && Math.abs(atUs - answeredAtUs) <= LOGGED_WITHIN_US
-  );
-  return logged?.text ?? bodyOf(answer);
+  const isError = status !== null && status >= SERVER_ERROR;
+  if (!isError && brokeOffAtUs === undefined) return "";
+  const gapUs = (atUs: number): number => Math.abs(atUs - (brokeOffAtUs ?? answeredAtUs));
+  const [nearest] = log.errors
+    .filter(({ process, atUs }) => process === servingProcess && gapUs(atUs) <= LOGGED_WITHIN_US)
+    .sort((a, b) => gapUs(a.atUs) - gapUs(b.atUs));
+  return nearest?.text ?? (isError ? bodyOf(answer) : "");
 }

@@ -35,6 +35,7 @@ interface Tap {
   onWritten?(bytes: Buffer): void;
   onSent?(bytes: Buffer): void;
   onReceived?(bytes: Buffer): void;
+  onClosed?(): void;
 }
 
 /** The flow-control window: a writer blocks while its peer has more unread bytes than this. */
@@ -198,6 +199,7 @@ export class MemoryHandle {
 
   close(closed: () => void = () => {}): void {
     this.#isClosed = true;
+    this.tap.onClosed?.();
     this.#idleTimer?.cancel();
     const owner = this.#owner;
     this.#onClosed = closed;

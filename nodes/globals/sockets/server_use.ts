@@ -39,10 +39,12 @@ export function noteClient(
   if (!isHttp || handle === undefined) return;
   watchLoggedErrors(sandbox.main);
   const log = sandbox.http.watch({ servingProcess: sandbox.processName, address: place });
+  let hasClientLeft = false;
   client.tap = {
     // A pool may hand the connection from one process to another, so the caller is read each time.
     onSent: (bytes) => log.onRequestSent(client.owner.processName, beginningOf(bytes)),
     onReceived: ({ length }) => log.onAnswerReceived(length),
+    onClosed: () => hasClientLeft = true,
   };
   handle.tap = {
     onWritten(bytes) {
@@ -50,9 +52,14 @@ export function noteClient(
       const status = log.onAnswerWritten(beginningOf(bytes), bytes.length);
       if (status !== null && status < SERVER_ERROR) noteServer(sandbox, place, "served");
     },
+    onClosed() {
+      const reply: http.ServerResponse | null | undefined = Reflect.get(socket, "_httpMessage");
+      const isUnfinished = reply?.headersSent && !reply.writableEnded;
+      if (isUnfinished && !hasClientLeft && !sandbox.main.hasEnded) log.onAnswerBrokenOff();
+    },
   };
 }
 
 function beginningOf(bytes: Buffer): string {
-  return bytes.toString("utf8", 0, KEPT_MAX);
+  return bytes.toString("latin1", 0, KEPT_MAX);
 }
