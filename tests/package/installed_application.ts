@@ -17,7 +17,7 @@ const LIBRARIES = [
   "node-fetch@3.3.2",
   "undici@8.14.1",
   "node-cron@4.7.0",
-  "hono@5.0.9",
+  "hono@5.0.10",
   "p-limit@7.3.3",
   "p-retry@9.0.0",
   "p-timeout@8.1.0",
