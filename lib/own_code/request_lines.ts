@@ -46,14 +46,14 @@ export function requestLines(
   message: string,
 ): string[] {
   const { operations, http } = trial;
-  const [ofStore, ofServers] = [
-    storeLines(trial, message),
-    exchangeLines(http, message, operations.filter(isWrite).map(({ startedAt }) => startedAt)),
-  ];
-  const lines = [...ofServers, ...ofStore, ...errorLines(http), ...ownFaultLines(trial)].sort((
-    a,
-    b,
-  ) => a.atUs - b.atUs);
+  const eventsUs = [
+    ...operations.filter(isWrite).map(({ startedAt }) => startedAt),
+    ...trial.processFaults.map(({ atMs }) => usOf(atMs)),
+  ].sort((a, b) => a - b);
+  const ofStore = storeLines(trial, message);
+  const ofServers = exchangeLines(http, message, eventsUs);
+  const lines = [...ofServers, ...ofStore, ...errorLines(http), ...ownFaultLines(trial)]
+    .sort((a, b) => a.atUs - b.atUs);
   if (lines.length === 0) return [];
   const requests = shareOf(ofStore, operations.length);
   const head = ofServers.length === 0

@@ -54,6 +54,8 @@ export class Sandbox implements AmbientRun {
   readonly bytes: SeededRandom;
   readonly network: SeededRandom;
   allowsRealSockets = true;
+  /** The value of `requests` when `setup` ended, or Infinity until then. */
+  requestsOfSetup = Infinity;
   /** True once the program has read the date, so that the run's year may matter to a failure. */
   hasReadDate = false;
   /**
@@ -99,6 +101,11 @@ export class Sandbox implements AmbientRun {
 
   get isOver(): boolean {
     return this.live.isOver;
+  }
+
+  /** The number of the run's requests so far, to the store and to the user's servers. */
+  get requests(): number {
+    return this.live.run.driver.history.size + this.http.exchanges.length;
   }
 
   /** The sandbox of the calling code, or the main sandbox if that code is not part of this run. */

@@ -87,6 +87,7 @@ export async function runTrial<T>(
   const main = async (): Promise<void> => {
     const fixture = await setup?.(cluster);
     setupRequests = live.run.driver.history.size;
+    sandbox.requestsOfSetup = sandbox.requests;
     live.beforeRequest = (request) => drawn.onRequest(request);
     processes.onEvent = (name, event, atUs) => drawn.onProcessEvent(name, event, atUs);
     for (const { name } of processes.declared) {

@@ -5,6 +5,7 @@ import { liveSandbox, type Real, routed, wrap, wrapGetter } from "./routing.ts";
 
 /** The global `Date` may become a mock that calls the wrapper, which must not call it back. */
 const FirstDate = Date;
+const wrappedNows = new WeakSet<object>();
 
 const DATE: ProxyHandler<Real> = {
   ...routed((sandbox) => new FirstDate(dateOf(sandbox)).toString()),
@@ -50,8 +51,10 @@ export function routeDates(): void {
   }
   wrap(Date, "now", DATE_NOW);
   // Fake timers replace `Temporal` together with `Date`. A mock of `Temporal` alone is left to hold.
-  if (before === Date) return;
-  for (const [name, handler] of TEMPORAL_NOW) wrap(globalThis.Temporal?.Now, name, handler);
+  const now = globalThis.Temporal?.Now;
+  if (before === Date || now === undefined || wrappedNows.has(now)) return;
+  wrappedNows.add(now);
+  for (const [name, handler] of TEMPORAL_NOW) wrap(now, name, handler);
 }
 
 export function routeDateFormats(): void {

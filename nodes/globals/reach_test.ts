@@ -112,6 +112,9 @@ quietly("routes: a mistake is warned of even if few seeds get as far as its rout
   assert.match(await warningsOf(throws, ask, { seeds: 12 }), /GET \/bans .* in [2-5] of 12 seeds/);
   const asFastify = () => [500, "Cannot destructure property 'name' of 'user' as it is undefined"];
   assert.match(await warningsOf(asFastify, ask, { seeds: 12 }), /GET \/bans /);
+  for (const text of ["TypeError [ERR_X]: a", "RangeError: a", '{"code":"ERR_INVALID_URL"}']) {
+    assert.match(await warningsOf(() => [500, text], ask, { seeds: 12 }), /GET \/bans /, text);
+  }
 });
 
 quietly("routes: each is warned of with its own error", async () => {
@@ -130,10 +133,10 @@ quietly("routes: each is warned of with its own error", async () => {
 });
 
 /** Serves an answer that begins at once, and that `end` ends a millisecond later. */
-const streaming = (end) => async (cluster) => {
+const streaming = (end, type = "text/csv") => async (cluster) => {
   cluster.process("shop", () =>
     http.createServer(async (_, reply) => {
-      reply.write("id");
+      reply.writeHead(200, { "content-type": type }).write("id");
       await cluster.sleep(1);
       end(reply, cluster);
     }).listen(3000));
@@ -141,13 +144,21 @@ const streaming = (end) => async (cluster) => {
   await cluster.sleep(5);
 };
 
-quietly("routes: an answer that a mistake breaks off is no success", async () => {
-  const warned = async (end) => (await fuzz(CALM, streaming(end))).warnings.join();
-  const breaks = (reply) => [console.error(new TypeError("no rows")), reply.destroy()];
-  assert.match(await warned(breaks), /GET \/export .*no rows$/);
-  assert.equal(await warned((reply) => reply.destroy()), "");
-  assert.equal(await warned((reply) => [console.error(new TypeError("logged")), reply.end()]), "");
-});
+quietly(
+  "routes: an answer that breaks off is no success, unless it is an event stream",
+  async () => {
+    const warned = async (...args) => (await fuzz(CALM, streaming(...args))).warnings.join();
+    const breaks = (reply) => [console.error(new TypeError("no rows")), reply.destroy()];
+    assert.match(await warned(breaks), /GET \/export .*no rows$/);
+    assert.match(await warned((reply) => reply.destroy()), /GET \/export .*whole answer/);
+    assert.match(await warned(breaks, "text/event-stream"), /no rows$/);
+    assert.equal(await warned((reply) => reply.destroy(), "text/event-stream"), "");
+    assert.equal(
+      await warned((reply) => [console.error(new TypeError("logged")), reply.end()]),
+      "",
+    );
+  },
+);
 
 quietly("sometimes: the result counts seeds, and not their repeats or calls", async () => {
   const lows = new Set();
@@ -265,6 +276,42 @@ quietly("report: an answer that has broken off is marked, and an open one is not
   );
 });
 
+quietly("report: an answer that the caller has given up on is marked", async () => {
+  const lines = await reportOf(async (cluster) => {
+    cluster.process("shop", () => http.createServer((_, reply) => reply.write("id")).listen(3000));
+    await statusOf("/export", { signal: AbortSignal.timeout(50) });
+    await cluster.sleep(100);
+  });
+  assert.equal(lines[1], "shop GET /export → 200 id, which reached the caller only in part");
+});
+
+quietly("report: requests are not joined across a change, a crash or other headers", async () => {
+  const lines = await reportOf(async (cluster) => {
+    cluster.process("shop", () => serve(() => 200));
+    for (const method of ["POST", "GET", "POST", "GET"]) await statusOf("/count", { method });
+    await cluster.sleep(1);
+    cluster.crash("shop");
+    await cluster.restart("shop");
+    await statusOf("/count");
+    await statusOf("/count", { headers: { authorization: "bob" } });
+  });
+  assert.equal(lines.filter((line) => line.endsWith("/count → 200")).length, 6, lines.join("\n"));
+});
+
+quietly("report: an error page and a cut inside a character are shown as text", async () => {
+  const bodies = {
+    "/page": "<!DOCTYPE html><pre>&quot;a&quot; &lt; &#39;b&#39;</pre>",
+    "/a": "é".repeat(2000),
+    "/b": `x${"é".repeat(2000)}`,
+  };
+  const lines = await reportOf(async (cluster) => {
+    cluster.process("shop", () => serve(({ url }) => [200, bodies[url]]));
+    for (const path in bodies) await statusOf(path);
+  });
+  assert.equal(lines[1], `shop GET /page → 200 "a" < 'b'`);
+  for (const line of lines.slice(2)) assert.match(line, /é…$/);
+});
+
 quietly("report: a cut is marked, and does not make different requests one", async () => {
   const lines = await reportOf(async (cluster) => {
     cluster.process(
@@ -285,14 +332,14 @@ quietly("report: a cut is marked, and does not make different requests one", asy
 quietly("report: a read stands after the change before it, and a named path is kept", async () => {
   const lines = await reportOf(async (cluster) => {
     cluster.process("shop", () => serve(() => 200));
-    await statusOf("/balance/ann");
+    await statusOf("/balance/ann?all");
     for (const value of [..."abcdefghijkl", "on", "off"]) {
       await statusOf(`/flag/${value}`, { method: "PUT" });
       await statusOf("/flag");
     }
     return "wrong at /balance/ann";
   });
-  assert.equal(lines[1], "shop GET /balance/ann → 200");
+  assert.equal(lines[1], "shop GET /balance/ann?all → 200");
   assert.deepEqual(lines.slice(-2), ["shop PUT /flag/off → 200", "shop GET /flag → 200"]);
 });
 

@@ -145,7 +145,10 @@ test("a mock of Temporal alone holds, although it is from before the run", async
   const { instant } = Temporal.Now;
   t.after(() => Temporal.Now.instant = instant);
   Temporal.Now.instant = () => Temporal.Instant.fromEpochMilliseconds(MOCKED_MS);
-  assert.equal(await valueOf(() => Temporal.Now.instant().epochMilliseconds), MOCKED_MS);
+  const read = () => Temporal.Now.instant().epochMilliseconds;
+  assert.equal(await valueOf(read), MOCKED_MS);
+  const { uninstall } = fakeTimers.install({ toFake: ["Date"] });
+  assert.equal(await valueOf(read).finally(uninstall), MOCKED_MS);
 });
 
 test("fake timers that were given no date are overridden without a warning", async () => {

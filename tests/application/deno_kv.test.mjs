@@ -85,6 +85,33 @@ test("another request can come between two calls of Deno KV", async () => {
   await assert.rejects(sale, /sold twice/);
 });
 
+probe(
+  "a call of Deno KV does not see a later change of the bytes in its key",
+  () =>
+    withKv(async (kv) => {
+      const bytes = new Uint8Array(1);
+      await Promise.all([0, 1, 2].map((i) => kv.set([bytes.fill(i)], i)));
+      return await Array.fromAsync(kv.list({ prefix: [] }), ({ value }) => value);
+    }),
+);
+
+test("a run repeats although it begins by emptying a KV that all runs share", () =>
+  withKv(async (kv) => {
+    const empty = async () => {
+      for await (const { key } of kv.list({ prefix: [] })) await kv.delete(key);
+    };
+    const work = async (cluster) => {
+      await cluster.client().put("k", "v");
+      await kv.set(["k"], 1);
+      await cluster.client().put("k", "w");
+    };
+    const options = { ...ONE, seeds: 2, kinds: [], strict: true };
+    await fuzz(options, (cluster) => empty().then(() => work(cluster)));
+    await empty();
+    const setup = (cluster) => cluster.client().put("fixture", "v").then(empty);
+    await fuzz({ ...options, setup }, work);
+  }));
+
 test("a call always fails if its KV is closed in the same turn", () =>
   simulate(ONE, async () => {
     for (let i = 0; i < 40; i++) {
@@ -102,6 +129,7 @@ test("a long list is neither slow nor taken for polling", () =>
       await operation.commit();
     }
     await simulate({ ...ONE, strict: true }, async (cluster) => {
+      await cluster.client().get("k");
       assert.equal((await Array.fromAsync(kv.list({ prefix: [] }))).length, 12_000);
       assert.ok(cluster.nowMs < 200, `${cluster.nowMs} ms`);
     });

@@ -13,7 +13,7 @@ export interface TimedLine {
 
 interface RankedLine extends TimedLine {
   readonly rank: number;
-  /** The text before it was shortened. Only lines that agree in it are joined. */
+  /** All that is known of the event, such as its headers. Only lines that agree in it are joined. */
   readonly whole: string;
 }
 
@@ -25,35 +25,26 @@ const TEXT_LENGTH_MAX = 100;
 
 /**
  * Returns lines for the exchanges that most likely explain an error with the given message.
- * `writesUs` has the times of the writes to the store, in order. Equal exchanges share a line only
- * if neither such a write nor another change to a server came between them, because the same answer
- * after a change may be the bug.
+ * `eventsUs` has the times of the writes to the store and of the faults of processes, in order.
+ * Equal exchanges share a line only if neither such an event nor a change to a server came between
+ * them, because the same answer after a change may be the bug.
  */
 export function exchangeLines(
   { exchanges }: ExchangeLog,
   message: string,
-  writesUs: readonly number[],
+  eventsUs: readonly number[],
 ): TimedLine[] {
-  let [writes, changes, lastChange] = [0, 0, ""];
-  const periods = Map.groupBy(exchanges, ({ atUs, method, target, request }) => {
-    while ((writesUs[writes] ?? Infinity) < atUs) writes++;
-    const change = method === "GET" ? lastChange : `${method} ${target} ${bodyOf(request)}`;
-    if (change !== lastChange) changes++;
-    lastChange = change;
-    return writes + changes;
+  let [events, changes] = [0, 0];
+  const periods = Map.groupBy(exchanges, ({ atUs, method, request }, i) => {
+    while ((eventsUs[events] ?? Infinity) < atUs) events++;
+    if (method !== "GET" && request !== exchanges[i - 1]?.request) changes++;
+    return events + changes;
   });
-  const lines = [...periods.values()].reverse().flatMap((period) =>
-    grouped(
-      period.map((each) =>
-        lineOf(
-          each.atUs,
-          describe(each, TEXT_LENGTH_MAX),
-          rankOf(each, message),
-          describe(each, Infinity),
-        )
-      ),
-    )
-  );
+  const lineFor = (each: Exchange): RankedLine => ({
+    ...lineOf(each.atUs, describe(each, TEXT_LENGTH_MAX), rankOf(each, message)),
+    whole: describe(each, Infinity) + each.request,
+  });
+  const lines = [...periods.values()].reverse().flatMap((period) => grouped(period.map(lineFor)));
   const ranked = lines.toSorted((a, b) => b.rank - a.rank);
   return [...new Set([...lines.slice(0, LATEST), ...ranked])].slice(0, EXCHANGES_MAX);
 }
@@ -70,14 +61,15 @@ function rankOf(exchange: Exchange, message: string): number {
   const { method, target, status } = exchange;
   const names = `${target} ${bodyOf(exchange.request)} ${bodyOf(exchange.answer)}`.split(/[^\w-]+/);
   const words = new Set(message.split(/[^\w-]+/));
-  const isNamed = (target !== "/" && message.includes(target)) ||
+  const [path = "/"] = target.split("?");
+  const isNamed = (path !== "/" && message.includes(path)) ||
     names.some((name) => /\d/.test(name) && words.has(name));
   const isUnusual = status === null || status >= SERVER_ERROR || lossOf(exchange) !== "";
   return (isNamed ? 4 : 0) + (isUnusual ? 2 : 0) + (method === "GET" ? 0 : 1);
 }
 
-function lineOf(atUs: number, text: string, rank: number, whole = text): RankedLine {
-  return { atUs, text, whole, rank, count: 1, lastAtUs: atUs };
+function lineOf(atUs: number, text: string, rank: number): RankedLine {
+  return { atUs, text, whole: text, rank, count: 1, lastAtUs: atUs };
 }
 
 /** Joins the lines that have the same text, and returns them with the latest first. */
@@ -102,10 +94,10 @@ function describe(exchange: Exchange, lengthMax: number): string {
 }
 
 /** Returns a remark on an answer that the caller has not got in full, or else "". */
-function lossOf({ bytesUnreceived, hasArrived, brokeOffAtUs }: Exchange): string {
+function lossOf({ bytesUnreceived, hasArrived, brokeOffAtUs, isAbandoned }: Exchange): string {
   if (bytesUnreceived > 0 && !hasArrived) return ", which did not reach the caller";
   if (brokeOffAtUs !== undefined) return ", which broke off";
-  return bytesUnreceived > 0 ? ", which reached the caller only in part" : "";
+  return bytesUnreceived > 0 || isAbandoned ? ", which reached the caller only in part" : "";
 }
 
 export function senderOf(process: string | undefined): string {

@@ -31,6 +31,8 @@ export interface Exchange extends ServerEnd {
   hasArrived?: boolean;
   /** The time at which the server closed the connection amid the answer, if it did. */
   brokeOffAtUs?: number;
+  /** True if the caller closed the connection amid the answer. */
+  isAbandoned?: boolean;
 }
 
 interface ReportedError {
@@ -119,8 +121,10 @@ class ConnectionLog {
     return status;
   }
 
-  onAnswerBrokenOff(): void {
-    if (this.answering) this.answering.brokeOffAtUs = this.log.nowUs;
+  onClosedAmidAnswer(by: "caller" | "server"): void {
+    if (this.answering === undefined) return;
+    if (by === "caller") this.answering.isAbandoned = true;
+    else this.answering.brokeOffAtUs = this.log.nowUs;
   }
 
   onAnswerReceived(bytes: number): void {

@@ -1,18 +1,24 @@
 /** Reads the body of a request or an answer that the exchange log has recorded. */
 import { KEPT_MAX } from "./exchange_log.ts";
 
+/** The entities that Express writes in an error page. */
+const ENTITIES: Record<string, string> = { amp: "&", lt: "<", gt: ">", quot: '"', "#39": "'" };
+
 /**
  * Returns the body as one line of text, or "" if it is empty or no text. It ends with "…" if only
  * its beginning was kept. Of an error page in HTML, as Express sends it, only the error is returned.
  */
 export function bodyOf(message: string): string {
   const [, head = "", rest = ""] = /^([^]*?)\r\n\r\n([^]*)/.exec(message.slice(0, KEPT_MAX)) ?? [];
-  const bytes = /^transfer-encoding: *chunked/im.test(head) ? joinChunks(rest) : rest;
-  const body = new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
+  const content = /^transfer-encoding: *chunked/im.test(head) ? joinChunks(rest) : rest;
+  const bytes = Uint8Array.from(content, (byte) => byte.charCodeAt(0));
+  // As a stream, the decoder leaves out a character that has been cut in two.
+  const body = new TextDecoder().decode(bytes, { stream: true });
   if (/^content-encoding:/im.test(head) || /[\0\ufffd]/.test(body.slice(0, 100))) return "";
   const [, error] = /^<!DOCTYPE html>[^]*<pre>(.*?)</.exec(body) ?? [];
   const cut = message.length >= KEPT_MAX ? "…" : "";
-  const text = error?.replace(/&#(\d+);/g, (_, code) => String.fromCharCode(code)) ?? body + cut;
+  const text = error?.replace(/&(#?\w+);/g, (entity, name) => ENTITIES[name] ?? entity) ??
+    body + cut;
   return text.replace(/\s+/g, " ").trim();
 }
 

@@ -19,10 +19,7 @@ interface Route {
   seeds: number;
   /** The number of seeds in which it has failed with a programming mistake. */
   mistakes: number;
-  /**
-   * The lowest status that the route has answered with, or Infinity if it has never answered. An
-   * answer that broke off counts as a refusal, because a server may end an endless stream that way.
-   */
+  /** The lowest status of the route's exchanges, by `statusOf`. */
   lowestStatus: number;
   /** An error or a body with which the route has failed, or "" if none is known. */
   cause: string;
@@ -35,7 +32,7 @@ const CLIENT_ERROR = 400;
  * name, so the usual messages count as well.
  */
 const MISTAKE =
-  /\b(Reference|Assertion)Error\b|\bTypeError: (?!fetch failed|terminated|error )|Cannot (read|set|destructure) prop|Cannot convert undefined|before initialization|to constant variable|is not (defined|iterable|a function|a constructor)/i;
+  /\b(Reference|Assertion|Range)Error\b|\bTypeError(?!: (fetch failed|failed to fetch|terminated|error ))\b|\bERR_(ASSERTION|INVALID_(ARG|URL))|Cannot (read|set|destructure) prop|Cannot convert undefined|before initialization|to constant variable|is not (defined|iterable|a function|a constructor)/i;
 /** How long before or after an answer its error may be logged, in µs. Express logs afterwards. */
 const LOGGED_WITHIN_US = 100;
 const CAUSE_LENGTH_MAX = 200;
@@ -51,9 +48,8 @@ export class Routes {
         { server, seeds: 0, mistakes: 0, lowestStatus: Infinity, cause: "" };
       this.routes.set(name, route);
       route.seeds++;
-      for (const { status, brokeOffAtUs } of exchanges) {
-        const least = brokeOffAtUs === undefined ? 0 : CLIENT_ERROR;
-        route.lowestStatus = Math.min(route.lowestStatus, Math.max(least, status ?? Infinity));
+      for (const each of exchanges) {
+        route.lowestStatus = Math.min(route.lowestStatus, statusOf(each));
       }
       if (route.lowestStatus < CLIENT_ERROR) continue;
       const causes = exchanges.map((each) => causeOf(each, log));
@@ -94,6 +90,15 @@ export class Routes {
       );
     }
   }
+}
+
+/**
+ * Returns an exchange's status, or Infinity if it has no answer. An answer that broke off counts as
+ * an error. An event stream has no natural end, so there it counts only as a refusal.
+ */
+function statusOf({ status, answer, brokeOffAtUs }: Exchange): number {
+  if (brokeOffAtUs === undefined) return status ?? Infinity;
+  return /^content-type: *text\/event-stream/im.test(answer) ? CLIENT_ERROR : SERVER_ERROR;
 }
 
 function failureOf({ cause, lowestStatus }: Route): string {

@@ -10,12 +10,25 @@ import { checkExpiries, noteCommit } from "./deno_schedules.ts";
 import { copyOfKeys, wakeWatchers, WATCH } from "./kv_watch.ts";
 
 const LATENCY_MS = { min: 0.1, max: 1 };
-/** The entries that a list fetches at a time, by Deno's default. */
-const BATCH = 100;
+/** The most results in a row that take no time. More would be taken for a loop that polls. */
+const INSTANT_MAX = 1_000;
 const WRITES = ["set", "delete", "enqueue"] as const;
 
-/** How often `next` has been called on each list. */
-const listed = new WeakMap<object, number>();
+/** The lists that have given an entry. Their further entries come in batches, and take no time. */
+const begun = new WeakSet<object>();
+/** For each run, the number of results in a row that have taken no time. */
+const instantResults = new WeakMap<Sandbox, number>();
+
+/**
+ * True if the next result takes time. None does before the test's first request, because a test may
+ * begin by deleting what an earlier run has left in the KV, and must still repeat exactly.
+ */
+function takesTime({ main }: Sandbox, isInstant: boolean): boolean {
+  const count = instantResults.get(main) ?? 0;
+  const takes = (!isInstant && main.requests > main.requestsOfSetup) || count === INSTANT_MAX;
+  instantResults.set(main, takes ? 0 : count + 1);
+  return takes;
+}
 
 /**
  * Starts a call when the turn is over and all earlier real work has finished. So the order of the
@@ -33,7 +46,7 @@ async function held(sandbox: Sandbox, call: () => unknown, isInstant = false): P
   return new Promise((resolve) => {
     const deliver = (): void => sandbox.deliver(() => resolve(result));
     const { min, max } = LATENCY_MS;
-    if (isInstant) deliver();
+    if (!takesTime(sandbox, isInstant)) deliver();
     else if (!main.isOver) main.after(min + network.float() * (max - min), deliver);
   });
 }
@@ -44,10 +57,15 @@ const HELD = routed((sandbox, args: unknown[], real) => {
 });
 
 const NEXT = routed((sandbox, _args, real, list) => {
-  const count = listed.get(list) ?? 0;
-  listed.set(list, count + 1);
-  return held(sandbox, real, count % BATCH > 0);
+  const isInstant = begun.has(list);
+  begun.add(list);
+  return held(sandbox, real, isInstant);
 });
+
+/** Opening takes no time, because a module may open its KV only in the first run. */
+const OPENING = routed((sandbox, args: unknown[], real) =>
+  held(sandbox, () => real(...args), true)
+);
 
 /** The watchers are woken at once. Their reads are queued behind the change, and so see it. */
 const COMMIT = routed((sandbox, _args, real, operation) => {
@@ -64,7 +82,7 @@ const COMMIT = routed((sandbox, _args, real, operation) => {
 const OPEN: ProxyHandler<Real> = {
   apply(real, self, args) {
     const [path] = args;
-    const open = (): Promise<Deno.Kv> => HELD.apply?.(real, self, args);
+    const open = (): Promise<Deno.Kv> => OPENING.apply?.(real, self, args);
     if (!/^https?:\/\//.test(path) || !URL.canParse(path)) return open();
     const remote = watched(() => new URL(path).host);
     return remote.apply?.(open, self, args).then((kv: Deno.Kv) => {

@@ -11,6 +11,7 @@ const waiting = new WeakMap<Sandbox, (() => void)[]>();
 
 /** Copies a key or a list of keys for later use, because the caller may reuse its arrays. */
 export function copyOfKeys<T>(keys: T): T {
+  if (keys instanceof Uint8Array) return new Uint8Array(keys) as T;
   return Array.isArray(keys) ? keys.map(copyOfKeys) as T : keys;
 }
 

@@ -55,7 +55,8 @@ export function noteClient(
     onClosed() {
       const reply: http.ServerResponse | null | undefined = Reflect.get(socket, "_httpMessage");
       const isUnfinished = reply?.headersSent && !reply.writableEnded;
-      if (isUnfinished && !hasClientLeft && !sandbox.main.hasEnded) log.onAnswerBrokenOff();
+      if (!isUnfinished || sandbox.main.hasEnded) return;
+      log.onClosedAmidAnswer(hasClientLeft ? "caller" : "server");
     },
   };
 }
