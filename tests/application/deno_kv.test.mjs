@@ -108,9 +108,27 @@ test("a run repeats although it begins by emptying a KV that all runs share", ()
     const options = { ...ONE, seeds: 2, kinds: [], strict: true };
     await fuzz(options, (cluster) => empty().then(() => work(cluster)));
     await empty();
-    const setup = (cluster) => cluster.client().put("fixture", "v").then(empty);
+    const setup = async (cluster) => {
+      await cluster.client().put("fixture", "v").then(empty);
+      for (let i = 0; i < 400; i++) await kv.set([i], i);
+    };
     await fuzz({ ...options, setup }, work);
   }));
+
+test("processes race for Deno KV although no request has been made", async () => {
+  const race = fuzz({ ...ONE, seeds: 20, kinds: [] }, (cluster) =>
+    withKv(async (kv) => {
+      const lock = async (reads) => {
+        for (let i = 0; i < reads; i++) await kv.get(["config"]);
+        return !(await kv.get(["lock"])).value && (await kv.set(["lock"], true)).ok;
+      };
+      const locks = [0, 2].map((reads) =>
+        cluster.process(`job${reads}`, () => {}).run(() => lock(reads))
+      );
+      assert.notDeepEqual(await Promise.all(locks), [true, true], "locked twice");
+    }));
+  await assert.rejects(race, /locked twice/);
+});
 
 test("a call always fails if its KV is closed in the same turn", () =>
   simulate(ONE, async () => {

@@ -61,8 +61,8 @@ function rankOf(exchange: Exchange, message: string): number {
   const { method, target, status } = exchange;
   const names = `${target} ${bodyOf(exchange.request)} ${bodyOf(exchange.answer)}`.split(/[^\w-]+/);
   const words = new Set(message.split(/[^\w-]+/));
-  const [path = "/"] = target.split("?");
-  const isNamed = (path !== "/" && message.includes(path)) ||
+  const paths: string[] = message.match(/\/[\w/.%~-]*\w/g) ?? [];
+  const isNamed = paths.includes(target.replace(/\?.*/, "")) ||
     names.some((name) => /\d/.test(name) && words.has(name));
   const isUnusual = status === null || status >= SERVER_ERROR || lossOf(exchange) !== "";
   return (isNamed ? 4 : 0) + (isUnusual ? 2 : 0) + (method === "GET" ? 0 : 1);
@@ -94,10 +94,10 @@ function describe(exchange: Exchange, lengthMax: number): string {
 }
 
 /** Returns a remark on an answer that the caller has not got in full, or else "". */
-function lossOf({ bytesUnreceived, hasArrived, brokeOffAtUs, isAbandoned }: Exchange): string {
+function lossOf({ bytesUnreceived, hasArrived, cut }: Exchange): string {
   if (bytesUnreceived > 0 && !hasArrived) return ", which did not reach the caller";
-  if (brokeOffAtUs !== undefined) return ", which broke off";
-  return bytesUnreceived > 0 || isAbandoned ? ", which reached the caller only in part" : "";
+  if (cut !== undefined && cut.by !== "caller") return ", which broke off";
+  return bytesUnreceived > 0 || cut !== undefined ? ", which reached the caller only in part" : "";
 }
 
 export function senderOf(process: string | undefined): string {

@@ -12,6 +12,9 @@ interface ServerEnd {
   readonly address: string;
 }
 
+/** Who closes a connection: the caller, a server that goes on serving, or a server's crash or stop. */
+export type Closer = "caller" | "server" | "shutdown";
+
 export interface Exchange extends ServerEnd {
   readonly callingProcess: string | undefined;
   readonly atUs: number;
@@ -29,10 +32,8 @@ export interface Exchange extends ServerEnd {
   bytesUnreceived: number;
   /** True once the caller has received a part of the answer. */
   hasArrived?: boolean;
-  /** The time at which the server closed the connection amid the answer, if it did. */
-  brokeOffAtUs?: number;
-  /** True if the caller closed the connection amid the answer. */
-  isAbandoned?: boolean;
+  /** When the connection was closed amid the answer, and by whom, if it was. */
+  cut?: { readonly atUs: number; readonly by: Closer };
 }
 
 interface ReportedError {
@@ -121,10 +122,9 @@ class ConnectionLog {
     return status;
   }
 
-  onClosedAmidAnswer(by: "caller" | "server"): void {
-    if (this.answering === undefined) return;
-    if (by === "caller") this.answering.isAbandoned = true;
-    else this.answering.brokeOffAtUs = this.log.nowUs;
+  /** Both ends close, and the first counts. */
+  onClosedAmidAnswer(by: Closer): void {
+    if (this.answering) this.answering.cut ??= { atUs: this.log.nowUs, by };
   }
 
   onAnswerReceived(bytes: number): void {

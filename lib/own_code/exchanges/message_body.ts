@@ -13,7 +13,7 @@ export function bodyOf(message: string): string {
   const content = /^transfer-encoding: *chunked/im.test(head) ? joinChunks(rest) : rest;
   const bytes = Uint8Array.from(content, (byte) => byte.charCodeAt(0));
   // As a stream, the decoder leaves out a character that has been cut in two.
-  const body = new TextDecoder().decode(bytes, { stream: true });
+  const body = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes, { stream: true });
   if (/^content-encoding:/im.test(head) || /[\0\ufffd]/.test(body.slice(0, 100))) return "";
   const [, error] = /^<!DOCTYPE html>[^]*<pre>(.*?)</.exec(body) ?? [];
   const cut = message.length >= KEPT_MAX ? "…" : "";

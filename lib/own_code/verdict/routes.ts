@@ -93,12 +93,14 @@ export class Routes {
 }
 
 /**
- * Returns an exchange's status, or Infinity if it has no answer. An answer that broke off counts as
- * an error. An event stream has no natural end, so there it counts only as a refusal.
+ * Returns an exchange's status, or Infinity if it has no answer. An answer that was cut is no
+ * success. It counts as an error if a running server broke it off, unless it is an event stream,
+ * which has no natural end. Any other cut counts as a refusal.
  */
-function statusOf({ status, answer, brokeOffAtUs }: Exchange): number {
-  if (brokeOffAtUs === undefined) return status ?? Infinity;
-  return /^content-type: *text\/event-stream/im.test(answer) ? CLIENT_ERROR : SERVER_ERROR;
+function statusOf({ status, answer, cut }: Exchange): number {
+  if (status === null || cut === undefined) return status ?? Infinity;
+  const isError = cut.by === "server" && !/^content-type: *text\/event-stream/im.test(answer);
+  return Math.max(status, isError ? SERVER_ERROR : CLIENT_ERROR);
 }
 
 function failureOf({ cause, lowestStatus }: Route): string {
@@ -114,12 +116,12 @@ function routeOf({ method, target, servingProcess }: Exchange): string {
 }
 
 function causeOf(
-  { status, answer, answeredAtUs, brokeOffAtUs, servingProcess }: Exchange,
+  { status, answer, answeredAtUs, cut, servingProcess }: Exchange,
   log: ExchangeLog,
 ): string {
   const isError = status !== null && status >= SERVER_ERROR;
-  if (!isError && brokeOffAtUs === undefined) return "";
-  const gapUs = (atUs: number): number => Math.abs(atUs - (brokeOffAtUs ?? answeredAtUs));
+  if (!isError && cut === undefined) return "";
+  const gapUs = (atUs: number): number => Math.abs(atUs - (cut?.atUs ?? answeredAtUs));
   const [nearest] = log.errors
     .filter(({ process, atUs }) => process === servingProcess && gapUs(atUs) <= LOGGED_WITHIN_US)
     .sort((a, b) => gapUs(a.atUs) - gapUs(b.atUs));

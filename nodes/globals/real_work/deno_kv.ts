@@ -11,7 +11,7 @@ import { copyOfKeys, wakeWatchers, WATCH } from "./kv_watch.ts";
 
 const LATENCY_MS = { min: 0.1, max: 1 };
 /** The most results in a row that take no time. More would be taken for a loop that polls. */
-const INSTANT_MAX = 1_000;
+const INSTANT_MAX = 4_000;
 const WRITES = ["set", "delete", "enqueue"] as const;
 
 /** The lists that have given an entry. Their further entries come in batches, and take no time. */
@@ -20,12 +20,16 @@ const begun = new WeakSet<object>();
 const instantResults = new WeakMap<Sandbox, number>();
 
 /**
- * True if the next result takes time. None does before the test's first request, because a test may
- * begin by deleting what an earlier run has left in the KV, and must still repeat exactly.
+ * True if the next result takes time. None does in `setup`, nor in the user's function before its
+ * first request. A test may there delete what an earlier run has left, and must still repeat exactly.
  */
-function takesTime({ main }: Sandbox, isInstant: boolean): boolean {
+function takesTime({ main, processName }: Sandbox, isInstant: boolean): boolean {
   const count = instantResults.get(main) ?? 0;
-  const takes = (!isInstant && main.requests > main.requestsOfSetup) || count === INSTANT_MAX;
+  const { requests, requestsOfSetup } = main;
+  const isPreparing = processName === undefined
+    ? requests <= requestsOfSetup
+    : requests < requestsOfSetup;
+  const takes = !(isInstant || isPreparing) || count === INSTANT_MAX;
   instantResults.set(main, takes ? 0 : count + 1);
   return takes;
 }

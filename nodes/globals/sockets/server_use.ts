@@ -6,6 +6,7 @@ import type { Buffer } from "node:buffer";
 import http from "node:http";
 import type { Server, Socket } from "node:net";
 import {
+  type Closer,
   KEPT_MAX,
   SERVER_ERROR,
   serverName,
@@ -39,12 +40,17 @@ export function noteClient(
   if (!isHttp || handle === undefined) return;
   watchLoggedErrors(sandbox.main);
   const log = sandbox.http.watch({ servingProcess: sandbox.processName, address: place });
-  let hasClientLeft = false;
+  const onClosed = (closer: () => Closer): void => {
+    const reply: http.ServerResponse | null | undefined = Reflect.get(socket, "_httpMessage");
+    if (!reply?.headersSent || reply.writableEnded || sandbox.main.hasEnded) return;
+    // A server that stops may close its connections just before it stops listening.
+    Promise.resolve().then(() => log.onClosedAmidAnswer(closer()));
+  };
   client.tap = {
     // A pool may hand the connection from one process to another, so the caller is read each time.
     onSent: (bytes) => log.onRequestSent(client.owner.processName, beginningOf(bytes)),
     onReceived: ({ length }) => log.onAnswerReceived(length),
-    onClosed: () => hasClientLeft = true,
+    onClosed: () => onClosed(() => "caller"),
   };
   handle.tap = {
     onWritten(bytes) {
@@ -52,12 +58,7 @@ export function noteClient(
       const status = log.onAnswerWritten(beginningOf(bytes), bytes.length);
       if (status !== null && status < SERVER_ERROR) noteServer(sandbox, place, "served");
     },
-    onClosed() {
-      const reply: http.ServerResponse | null | undefined = Reflect.get(socket, "_httpMessage");
-      const isUnfinished = reply?.headersSent && !reply.writableEnded;
-      if (!isUnfinished || sandbox.main.hasEnded) return;
-      log.onClosedAmidAnswer(hasClientLeft ? "caller" : "server");
-    },
+    onClosed: () => onClosed(() => server.listening && !sandbox.hasEnded ? "server" : "shutdown"),
   };
 }
 
