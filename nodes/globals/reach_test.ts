@@ -151,6 +151,13 @@ quietly("routes: an answer that its caller gives up on is no success", async () 
   assert.equal(await warned(false), "");
 });
 
+quietly("routes: a crash in some seeds does not hide an answer that breaks off", async () => {
+  let runs = 0;
+  const end = (reply, cluster) => runs++ === 2 ? cluster.crash("shop") : reply.destroy();
+  const strict = { allow: ["not-repeatable"] };
+  await assert.rejects(fuzz({ ...CALM, strict }, streaming(end)), /GET \/export .*whole answer/);
+});
+
 quietly("sometimes: the result counts seeds, and not their repeats or calls", async () => {
   const lows = new Set();
   let runs = 0;

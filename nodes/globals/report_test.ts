@@ -147,7 +147,7 @@ quietly("report: a cut is marked, and does not make different requests one", asy
 quietly("report: a read stands after the change before it, and a named path is kept", async () => {
   const lines = await reportOf(async (cluster) => {
     cluster.process("shop", () => serve(() => 200));
-    await statusOf("/balance/ann?all");
+    await statusOf("/balance/user:ann/?all");
     for (const value of "abcdefghijkl") {
       await statusOf(`/flag/${value}`, { method: "PUT" });
       await statusOf("/flag");
@@ -157,9 +157,9 @@ quietly("report: a read stands after the change before it, and a named path is k
       await statusOf(`/flag/${value}`, { method: "PUT" });
       await statusOf("/flag");
     }
-    return "wrong at /balance/ann";
+    return "wrong at /balance/user:ann/";
   });
-  assert.equal(lines[1], "shop GET /balance/ann?all → 200");
+  assert.equal(lines[1], "shop GET /balance/user:ann/?all → 200");
   assert.deepEqual(lines.slice(-2), ["shop PUT /flag/off → 200", "shop GET /flag → 200"]);
 });
 

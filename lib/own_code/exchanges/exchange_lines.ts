@@ -61,8 +61,9 @@ function rankOf(exchange: Exchange, message: string): number {
   const { method, target, status } = exchange;
   const names = `${target} ${bodyOf(exchange.request)} ${bodyOf(exchange.answer)}`.split(/[^\w-]+/);
   const words = new Set(message.split(/[^\w-]+/));
-  const paths: string[] = message.match(/\/[\w/.%~-]*\w/g) ?? [];
-  const isNamed = paths.includes(target.replace(/\?.*/, "")) ||
+  const path = target.replace(/\?.*/, "");
+  const afterPath = path === "/" ? [] : message.split(path).slice(1);
+  const isNamed = afterPath.some((rest) => !/^[\w/-]/.test(rest)) ||
     names.some((name) => /\d/.test(name) && words.has(name));
   const isUnusual = status === null || status >= SERVER_ERROR || lossOf(exchange) !== "";
   return (isNamed ? 4 : 0) + (isUnusual ? 2 : 0) + (method === "GET" ? 0 : 1);

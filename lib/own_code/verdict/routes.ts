@@ -19,6 +19,8 @@ interface Route {
   seeds: number;
   /** The number of seeds in which it has failed with a programming mistake. */
   mistakes: number;
+  /** The number of seeds in which its server has broken off an answer. */
+  breaks: number;
   /** The lowest status of the route's exchanges, by `statusOf`. */
   lowestStatus: number;
   /** An error or a body with which the route has failed, or "" if none is known. */
@@ -45,13 +47,14 @@ export class Routes {
       const { servingProcess, address } = exchanges[0] as Exchange;
       const server = servingProcess === undefined ? null : serverName(servingProcess, address);
       const route = this.routes.get(name) ??
-        { server, seeds: 0, mistakes: 0, lowestStatus: Infinity, cause: "" };
+        { server, seeds: 0, mistakes: 0, breaks: 0, lowestStatus: Infinity, cause: "" };
       this.routes.set(name, route);
       route.seeds++;
       for (const each of exchanges) {
         route.lowestStatus = Math.min(route.lowestStatus, statusOf(each));
       }
       if (route.lowestStatus < CLIENT_ERROR) continue;
+      if (exchanges.some(isBrokenOff)) route.breaks++;
       const causes = exchanges.map((each) => causeOf(each, log));
       const mistake = causes.find((cause) => MISTAKE.test(cause));
       if (mistake !== undefined) route.mistakes++;
@@ -70,22 +73,22 @@ export class Routes {
     // A single seed is usually the replay of a failure, in which faults may keep a route from working.
     if (allSeeds === 1) return;
     for (const [name, route] of this.routes) {
-      const { server, seeds, mistakes, lowestStatus } = route;
+      const { server, seeds, mistakes, breaks, lowestStatus } = route;
       if (lowestStatus < CLIENT_ERROR) continue;
       if (server !== null && failingServers.has(server)) continue;
       // Three kinds of routes may fail for a good reason: one that refuses what the test sends, one
       // of a mock outside a process, and one that was asked so seldom that a fault met each request.
       // They count only if a programming mistake keeps failing them.
       const hasRefused = lowestStatus < SERVER_ERROR;
-      const mayFail = hasRefused || server === null || seeds <= allSeeds / 2;
+      const isRefusing = hasRefused && breaks <= allSeeds / 2;
+      const mayFail = isRefusing || server === null || seeds <= allSeeds / 2;
       if (mayFail && mistakes <= Math.max(1, seeds / 2)) continue;
+      const limit = hasRefused ? CLIENT_ERROR : SERVER_ERROR;
       warnings.add(
         "failing-route",
         `The route ${name} was asked in ${seeds} of ${allSeeds} seeds, and never gave a whole ` +
-          `answer with a status below ${
-            hasRefused ? CLIENT_ERROR : SERVER_ERROR
-          }, so no check of its success ` +
-          `has run${failureOf(route)}`,
+          `answer with a status below ${limit}, so no check of its success has run` +
+          failureOf(route),
         name,
       );
     }
@@ -94,13 +97,15 @@ export class Routes {
 
 /**
  * Returns an exchange's status, or Infinity if it has no answer. An answer that was cut is no
- * success. It counts as an error if a running server broke it off, unless it is an event stream,
- * which has no natural end. Any other cut counts as a refusal.
+ * success, but may be the usual end of an endless stream, so it counts as a refusal.
  */
-function statusOf({ status, answer, cut }: Exchange): number {
-  if (status === null || cut === undefined) return status ?? Infinity;
-  const isError = cut.by === "server" && !/^content-type: *text\/event-stream/im.test(answer);
-  return Math.max(status, isError ? SERVER_ERROR : CLIENT_ERROR);
+function statusOf({ status, cut }: Exchange): number {
+  return Math.max(status ?? Infinity, cut === undefined ? 0 : CLIENT_ERROR);
+}
+
+/** True if a running server has cut the answer. That is a usual end for an event stream. */
+function isBrokenOff({ answer, cut }: Exchange): boolean {
+  return cut?.by === "server" && !/^content-type: *text\/event-stream/im.test(answer);
 }
 
 function failureOf({ cause, lowestStatus }: Route): string {
