@@ -151,12 +151,23 @@ quietly("routes: an answer that its caller gives up on is no success", async () 
   assert.equal(await warned(false), "");
 });
 
-quietly("routes: a crash in some seeds does not hide an answer that breaks off", async () => {
-  let runs = 0;
-  const end = (reply, cluster) => runs++ === 2 ? cluster.crash("shop") : reply.destroy();
-  const strict = { allow: ["not-repeatable"] };
-  await assert.rejects(fuzz({ ...CALM, strict }, streaming(end)), /GET \/export .*whole answer/);
-});
+quietly(
+  "routes: crashes and seeds without an answer do not hide an answer that breaks off",
+  async () => {
+    let runs = 0;
+    const end = (reply, cluster) => runs === 1 ? cluster.crash("shop") : reply.destroy();
+    const unanswered = async (cluster) => {
+      cluster.process(
+        "shop",
+        () => http.createServer(({ socket }) => socket.destroy()).listen(3000),
+      );
+      await statusOf("/export");
+    };
+    const run = (cluster) => ++runs === 2 ? unanswered(cluster) : streaming(end)(cluster);
+    const strict = { allow: ["not-repeatable"] };
+    await assert.rejects(fuzz({ ...CALM, strict }, run), /GET \/export .*broke the answer off/);
+  },
+);
 
 quietly("sometimes: the result counts seeds, and not their repeats or calls", async () => {
   const lows = new Set();

@@ -230,3 +230,18 @@ quietly(
     assert.deepEqual(lines.slice(1), ["shop PUT /201 hi → 201", "shop GET /404 → 404"]);
   },
 );
+
+quietly(
+  "report: a named path is found although it is encoded, and similar ones are not",
+  async () => {
+    const lines = await reportOf(async (cluster) => {
+      cluster.process("shop", () => serve(() => 200));
+      await statusOf("/api/files/zoë.pdf");
+      for (const path of ["/api/files/zoë", "/files/zoë.pdf", "/api", "/%"]) {
+        for (const page of "abcdefghijkl") await statusOf(`${path}?${page}`);
+      }
+      return "wrong at /api/files/zoë.pdf.";
+    });
+    assert.equal(lines[1], "shop GET /api/files/zo%C3%AB.pdf → 200");
+  },
+);

@@ -61,12 +61,22 @@ function rankOf(exchange: Exchange, message: string): number {
   const { method, target, status } = exchange;
   const names = `${target} ${bodyOf(exchange.request)} ${bodyOf(exchange.answer)}`.split(/[^\w-]+/);
   const words = new Set(message.split(/[^\w-]+/));
-  const path = target.replace(/\?.*/, "");
-  const afterPath = path === "/" ? [] : message.split(path).slice(1);
-  const isNamed = afterPath.some((rest) => !/^[\w/-]/.test(rest)) ||
+  const isNamed = namesPath(message, target) ||
     names.some((name) => /\d/.test(name) && words.has(name));
   const isUnusual = status === null || status >= SERVER_ERROR || lossOf(exchange) !== "";
   return (isNamed ? 4 : 0) + (isUnusual ? 2 : 0) + (method === "GET" ? 0 : 1);
+}
+
+/** True if the message has the target's path, as sent or decoded, and not as a part of a longer one. */
+function namesPath(message: string, target: string): boolean {
+  const path = target.replace(/\?.*/, "");
+  const decoded = new URLSearchParams(`path=${path}`).get("path") ?? path;
+  return [path, decoded].some((each) => {
+    const parts = message.split(each);
+    return parts.slice(1).some((after, i) =>
+      /(^|[^\w/]|:\d+)$/.test(parts[i] as string) && /^[.,:;]?($|[\s"'`)?])/.test(after)
+    );
+  });
 }
 
 function lineOf(atUs: number, text: string, rank: number): RankedLine {

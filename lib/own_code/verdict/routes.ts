@@ -19,7 +19,9 @@ interface Route {
   seeds: number;
   /** The number of seeds in which it has failed with a programming mistake. */
   mistakes: number;
-  /** The number of seeds in which its server has broken off an answer. */
+  /** The number of seeds in which an answer was cut, by whichever end. */
+  cuts: number;
+  /** The number of seeds in which its running server has broken off an answer. */
   breaks: number;
   /** The lowest status of the route's exchanges, by `statusOf`. */
   lowestStatus: number;
@@ -47,13 +49,14 @@ export class Routes {
       const { servingProcess, address } = exchanges[0] as Exchange;
       const server = servingProcess === undefined ? null : serverName(servingProcess, address);
       const route = this.routes.get(name) ??
-        { server, seeds: 0, mistakes: 0, breaks: 0, lowestStatus: Infinity, cause: "" };
+        { server, seeds: 0, mistakes: 0, cuts: 0, breaks: 0, lowestStatus: Infinity, cause: "" };
       this.routes.set(name, route);
       route.seeds++;
       for (const each of exchanges) {
         route.lowestStatus = Math.min(route.lowestStatus, statusOf(each));
       }
       if (route.lowestStatus < CLIENT_ERROR) continue;
+      if (exchanges.some(({ cut }) => cut !== undefined)) route.cuts++;
       if (exchanges.some(isBrokenOff)) route.breaks++;
       const causes = exchanges.map((each) => causeOf(each, log));
       const mistake = causes.find((cause) => MISTAKE.test(cause));
@@ -73,14 +76,14 @@ export class Routes {
     // A single seed is usually the replay of a failure, in which faults may keep a route from working.
     if (allSeeds === 1) return;
     for (const [name, route] of this.routes) {
-      const { server, seeds, mistakes, breaks, lowestStatus } = route;
+      const { server, seeds, mistakes, cuts, breaks, lowestStatus } = route;
       if (lowestStatus < CLIENT_ERROR) continue;
       if (server !== null && failingServers.has(server)) continue;
       // Three kinds of routes may fail for a good reason: one that refuses what the test sends, one
       // of a mock outside a process, and one that was asked so seldom that a fault met each request.
       // They count only if a programming mistake keeps failing them.
       const hasRefused = lowestStatus < SERVER_ERROR;
-      const isRefusing = hasRefused && breaks <= allSeeds / 2;
+      const isRefusing = hasRefused && breaks <= Math.max(1, cuts / 2);
       const mayFail = isRefusing || server === null || seeds <= allSeeds / 2;
       if (mayFail && mistakes <= Math.max(1, seeds / 2)) continue;
       const limit = hasRefused ? CLIENT_ERROR : SERVER_ERROR;
@@ -108,9 +111,10 @@ function isBrokenOff({ answer, cut }: Exchange): boolean {
   return cut?.by === "server" && !/^content-type: *text\/event-stream/im.test(answer);
 }
 
-function failureOf({ cause, lowestStatus }: Route): string {
+function failureOf({ cause, breaks, lowestStatus }: Route): string {
   if (lowestStatus === Infinity) return ". It never answered at all";
-  return cause === "" ? "" : `. It failed with: ${shown(cause, CAUSE_LENGTH_MAX)}`;
+  if (cause !== "") return `. It failed with: ${shown(cause, CAUSE_LENGTH_MAX)}`;
+  return breaks > 0 ? ". Its server broke the answer off" : "";
 }
 
 /** Names an exchange's route. Segments with a digit are taken for ids, as in `/orders/:id`. */
