@@ -169,6 +169,24 @@ quietly(
   },
 );
 
+quietly(
+  "routes: a refusal that is mostly whole is no failure, although some break off",
+  async () => {
+    const { warnings } = await fuzz({ ...CALM, seeds: 12 }, async (cluster) => {
+      cluster.process("shop", () =>
+        http.createServer(async (_, reply) => {
+          reply.writeHead(404).write("no");
+          await cluster.sleep(1);
+          if (cluster.random() < 0.3) reply.destroy();
+          else reply.end();
+        }).listen(3000));
+      await statusOf("/page");
+      await cluster.sleep(5);
+    });
+    assert.deepEqual(warnings, []);
+  },
+);
+
 quietly("sometimes: the result counts seeds, and not their repeats or calls", async () => {
   const lows = new Set();
   let runs = 0;

@@ -240,7 +240,7 @@ quietly(
       for (const path of ["/api/files/zoë", "/files/zoë.pdf", "/api", "/%"]) {
         for (const page of "abcdefghijkl") await statusOf(`${path}?${page}`);
       }
-      return "wrong at /api/files/zoë.pdf.";
+      return "wrong at [http://shop/api/files/zoë.pdf]";
     });
     assert.equal(lines[1], "shop GET /api/files/zo%C3%AB.pdf → 200");
   },

@@ -22,6 +22,9 @@ const ERRORS_MAX = 3;
 /** The latest exchanges are always shown, because their answers are the last that the test saw. */
 const LATEST = 3;
 const TEXT_LENGTH_MAX = 100;
+/** Matches a text after which a path can begin: one that ends with punctuation, a space or a host. */
+const BEFORE_PATH = /(^|[^\w/]|:\d+|:\/\/[^/\s]+)$/;
+const MORE_OF_PATH = /^([/-]|[.:@]?\w)/;
 
 /**
  * Returns lines for the exchanges that most likely explain an error with the given message.
@@ -74,7 +77,7 @@ function namesPath(message: string, target: string): boolean {
   return [path, decoded].some((each) => {
     const parts = message.split(each);
     return parts.slice(1).some((after, i) =>
-      /(^|[^\w/]|:\d+)$/.test(parts[i] as string) && /^[.,:;]?($|[\s"'`)?])/.test(after)
+      BEFORE_PATH.test(parts[i] as string) && !MORE_OF_PATH.test(after)
     );
   });
 }

@@ -19,8 +19,8 @@ interface Route {
   seeds: number;
   /** The number of seeds in which it has failed with a programming mistake. */
   mistakes: number;
-  /** The number of seeds in which an answer was cut, by whichever end. */
-  cuts: number;
+  /** The number of seeds in which it has begun an answer with a status below 500. */
+  begun: number;
   /** The number of seeds in which its running server has broken off an answer. */
   breaks: number;
   /** The lowest status of the route's exchanges, by `statusOf`. */
@@ -49,14 +49,14 @@ export class Routes {
       const { servingProcess, address } = exchanges[0] as Exchange;
       const server = servingProcess === undefined ? null : serverName(servingProcess, address);
       const route = this.routes.get(name) ??
-        { server, seeds: 0, mistakes: 0, cuts: 0, breaks: 0, lowestStatus: Infinity, cause: "" };
+        { server, seeds: 0, mistakes: 0, begun: 0, breaks: 0, lowestStatus: Infinity, cause: "" };
       this.routes.set(name, route);
       route.seeds++;
       for (const each of exchanges) {
         route.lowestStatus = Math.min(route.lowestStatus, statusOf(each));
       }
       if (route.lowestStatus < CLIENT_ERROR) continue;
-      if (exchanges.some(({ cut }) => cut !== undefined)) route.cuts++;
+      if (exchanges.some((each) => statusOf(each) < SERVER_ERROR)) route.begun++;
       if (exchanges.some(isBrokenOff)) route.breaks++;
       const causes = exchanges.map((each) => causeOf(each, log));
       const mistake = causes.find((cause) => MISTAKE.test(cause));
@@ -76,14 +76,14 @@ export class Routes {
     // A single seed is usually the replay of a failure, in which faults may keep a route from working.
     if (allSeeds === 1) return;
     for (const [name, route] of this.routes) {
-      const { server, seeds, mistakes, cuts, breaks, lowestStatus } = route;
+      const { server, seeds, mistakes, begun, breaks, lowestStatus } = route;
       if (lowestStatus < CLIENT_ERROR) continue;
       if (server !== null && failingServers.has(server)) continue;
       // Three kinds of routes may fail for a good reason: one that refuses what the test sends, one
       // of a mock outside a process, and one that was asked so seldom that a fault met each request.
       // They count only if a programming mistake keeps failing them.
       const hasRefused = lowestStatus < SERVER_ERROR;
-      const isRefusing = hasRefused && breaks <= Math.max(1, cuts / 2);
+      const isRefusing = hasRefused && breaks <= Math.max(1, begun / 2);
       const mayFail = isRefusing || server === null || seeds <= allSeeds / 2;
       if (mayFail && mistakes <= Math.max(1, seeds / 2)) continue;
       const limit = hasRefused ? CLIENT_ERROR : SERVER_ERROR;
