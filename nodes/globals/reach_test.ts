@@ -187,6 +187,16 @@ quietly(
   },
 );
 
+quietly("routes: refusals do not hide that each success breaks off", async () => {
+  const broken = streaming((reply) => reply.destroy());
+  const { warnings } = await fuzz({ ...CALM, seeds: 12 }, (cluster) => {
+    if (cluster.random() < 0.3) return broken(cluster);
+    cluster.process("shop", () => serve(() => 404));
+    return statusOf("/export");
+  });
+  assert.match(warnings.join(), /broke the answer off/);
+});
+
 quietly("sometimes: the result counts seeds, and not their repeats or calls", async () => {
   const lows = new Set();
   let runs = 0;

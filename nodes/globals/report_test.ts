@@ -237,7 +237,7 @@ quietly(
     const lines = await reportOf(async (cluster) => {
       cluster.process("shop", () => serve(() => 200));
       await statusOf("/api/files/zoë.pdf");
-      for (const path of ["/api/files/zoë", "/files/zoë.pdf", "/api", "/%"]) {
+      for (const path of ["/api/files/zoë", "/files/zoë.pdf", "/api", "/%", "/", "/api/files/zo"]) {
         for (const page of "abcdefghijkl") await statusOf(`${path}?${page}`);
       }
       return "wrong at [http://shop/api/files/zoë.pdf]";

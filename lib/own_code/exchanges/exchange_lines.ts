@@ -24,7 +24,7 @@ const LATEST = 3;
 const TEXT_LENGTH_MAX = 100;
 /** Matches a text after which a path can begin: one that ends with punctuation, a space or a host. */
 const BEFORE_PATH = /(^|[^\w/]|:\d+|:\/\/[^/\s]+)$/;
-const MORE_OF_PATH = /^([/-]|[.:@]?\w)/;
+const MORE_OF_PATH = /^([/(%+~_-]|[.:@]?[\p{L}\d])/u;
 
 /**
  * Returns lines for the exchanges that most likely explain an error with the given message.
@@ -73,12 +73,14 @@ function rankOf(exchange: Exchange, message: string): number {
 /** True if the message has the target's path, as sent or decoded, and not as a part of a longer one. */
 function namesPath(message: string, target: string): boolean {
   const path = target.replace(/\?.*/, "");
+  if (path === "") return false;
   const decoded = new URLSearchParams(`path=${path}`).get("path") ?? path;
   return [path, decoded].some((each) => {
-    const parts = message.split(each);
-    return parts.slice(1).some((after, i) =>
-      BEFORE_PATH.test(parts[i] as string) && !MORE_OF_PATH.test(after)
-    );
+    for (let at = message.indexOf(each); at >= 0; at = message.indexOf(each, at + 1)) {
+      const [before, after] = [message.slice(0, at), message.slice(at + each.length)];
+      if (BEFORE_PATH.test(before) && !MORE_OF_PATH.test(after)) return true;
+    }
+    return false;
   });
 }
 

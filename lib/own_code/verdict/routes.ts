@@ -19,9 +19,9 @@ interface Route {
   seeds: number;
   /** The number of seeds in which it has failed with a programming mistake. */
   mistakes: number;
-  /** The number of seeds in which it has begun an answer with a status below 500. */
+  /** The number of seeds in which it has begun an answer with a status below 400. */
   begun: number;
-  /** The number of seeds in which its running server has broken off an answer. */
+  /** The number of seeds in which its running server has broken off such an answer. */
   breaks: number;
   /** The lowest status of the route's exchanges, by `statusOf`. */
   lowestStatus: number;
@@ -56,8 +56,9 @@ export class Routes {
         route.lowestStatus = Math.min(route.lowestStatus, statusOf(each));
       }
       if (route.lowestStatus < CLIENT_ERROR) continue;
-      if (exchanges.some((each) => statusOf(each) < SERVER_ERROR)) route.begun++;
-      if (exchanges.some(isBrokenOff)) route.breaks++;
+      const begun = exchanges.filter(({ status }) => status !== null && status < CLIENT_ERROR);
+      if (begun.length > 0) route.begun++;
+      if (begun.some(isBrokenOff)) route.breaks++;
       const causes = exchanges.map((each) => causeOf(each, log));
       const mistake = causes.find((cause) => MISTAKE.test(cause));
       if (mistake !== undefined) route.mistakes++;
