@@ -24,6 +24,7 @@ const LATEST = 3;
 const TEXT_LENGTH_MAX = 100;
 /** Matches a text after which a path can begin: one that ends with punctuation, a space or a host. */
 const BEFORE_PATH = /(^|[^\w/]|:\d+|:\/\/[^/\s]+)$/;
+/** Matches a text that continues a path: ".pdf" does so after "/report", but ". Next" does not. */
 const MORE_OF_PATH = /^([/(%+~_-]|[.:@]?[\p{L}\d])/u;
 
 /**
@@ -74,6 +75,7 @@ function rankOf(exchange: Exchange, message: string): number {
 function namesPath(message: string, target: string): boolean {
   const path = target.replace(/\?.*/, "");
   if (path === "") return false;
+  // Unlike `decodeURIComponent`, this does not throw on a stray "%".
   const decoded = new URLSearchParams(`path=${path}`).get("path") ?? path;
   return [path, decoded].some((each) => {
     for (let at = message.indexOf(each); at >= 0; at = message.indexOf(each, at + 1)) {

@@ -84,6 +84,7 @@ export class Routes {
       // of a mock outside a process, and one that was asked so seldom that a fault met each request.
       // They count only if a programming mistake keeps failing them.
       const hasRefused = lowestStatus < SERVER_ERROR;
+      // A cut answer counts as a refusal, but not if the server breaks off most answers that begin.
       const isRefusing = hasRefused && breaks <= Math.max(1, begun / 2);
       const mayFail = isRefusing || server === null || seeds <= allSeeds / 2;
       if (mayFail && mistakes <= Math.max(1, seeds / 2)) continue;
