@@ -8,6 +8,10 @@
  * gets read keys drawn uniformly. This process generates the load over keep-alive connections, for
  * etcd by gRPC. The table also shows the generator's CPU time, because on a machine with few cores
  * the store has to do without that time.
+ *
+ * `--multiplex` adds a second cluster of each store, whose waiting calls are joined: into batches
+ * for this store, and into transactions for etcd. Batches save both stores much work, so they are
+ * never compared with the other store's single calls.
  */
 import { InvalidArgumentError, Option } from "commander";
 import { type ClusterConfig, READ_FANOUTS } from "../lib/dynamo/types/config.ts";
@@ -15,7 +19,7 @@ import { LaunchError } from "../cluster/launcher/launch_error.ts";
 import { formatCount } from "../lib/text/format.ts";
 import { NODES_MAX } from "../nodes/config/cluster_config_file.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
-import { compareRows, compareSystems, parseEarlierRun } from "./bench/comparison.ts";
+import { compareRows, parseEarlierRun, ratiosOf } from "./bench/comparison.ts";
 import type { BenchOperation } from "./bench/load.ts";
 import { benchWars } from "./bench/models.ts";
 import { readProfiles, summarise } from "./bench/profiles.ts";
@@ -36,7 +40,7 @@ import {
   comparisonTable,
   modelTable,
   profileTables,
-  ratioLines,
+  ratioTables,
   simulationTable,
   storeTable,
   sweepTables,
@@ -113,7 +117,7 @@ function readFlags(): Flags {
         .choices(SITUATIONS).default("calm"),
     )
     .addOption(
-      new Option("--multiplex", "also measure three nodes that get waiting calls in batches")
+      new Option("--multiplex", "also measure calls in batches, beside etcd's transactions")
         .conflicts(["scale", "sweep"]),
     )
     .option("--no-etcd", "do not measure etcd")
@@ -183,7 +187,8 @@ async function benchStore(flags: Flags, etcd: string | null): Promise<BenchRow[]
     systems.push(await startDynamo({ ...setup, dialect, ...profileDir }));
     if (etcd !== null) {
       showProgress("starting three etcd");
-      systems.push(await startEtcd(situation));
+      systems.push(await startEtcd(situation, "etcd"));
+      if (flags.multiplex === true) systems.push(await startEtcd(situation, "etcd-txn"));
     }
     return await runRounds(systems, flags, showProgress);
   } finally {
@@ -253,11 +258,7 @@ const etcd = flags.etcd && wants("store") ? await etcdVersion() : null;
 const store = wants("store") ? await benchStore(flags, etcd).catch(exitOnExpectedError) : [];
 const simulator = wants("simulator") ? await runSimulationBench(flags.simulatedOps) : [];
 const models = wants("models") ? benchWars(flags.trials) : [];
-const ratios = compareSystems(store, "dynamo", "etcd");
-const multiplexRatios = flags.multiplex !== true ? undefined : {
-  dynamo: compareSystems(store, "multiplex", "dynamo"),
-  etcd: compareSystems(store, "multiplex", "etcd"),
-};
+const ratios = ratiosOf(store, flags.multiplex === true);
 const comparison = compareRows(store, earlier);
 const profile = flags.profile === undefined ? null : summarise(await readProfiles(flags.profile));
 
@@ -274,7 +275,7 @@ if (flags.json === true) {
   };
   const load = { clients, operations, seconds, rounds, keys, valueBytes, warmUp, workers };
   const parameters = { ...load, r, w, readFanout, situation };
-  const results = { store, ratios, multiplexRatios, comparison, profile, simulator, models };
+  const results = { store, ...ratios, comparison, profile, simulator, models };
   print(JSON.stringify({ parameters, environment, ...results }));
 } else {
   const parts: string[] = [];
@@ -288,16 +289,12 @@ if (flags.json === true) {
       storeTable(store),
     );
   }
-  const ofEtcd = `etcd ${etcd}, asked by gRPC at its leader`;
-  parts.push(
-    ratioLines(ratios, ofEtcd),
-    ratioLines(multiplexRatios?.etcd ?? [], ofEtcd, "multiplex "),
-    ratioLines(multiplexRatios?.dynamo ?? [], "single requests", "multiplex "),
-  );
+  if (etcd !== null) parts.push(`etcd ${etcd} is asked by gRPC at its leader.`);
+  parts.push(...ratioTables(ratios));
   if (comparison.length > 0) parts.push(comparisonTable(comparison));
   if (profile !== null) parts.push(profileTables(profile));
   if (simulator.length > 0) parts.push(simulationTable(simulator));
   if (models.length > 0) parts.push(modelTable(models));
-  print(parts.filter((part) => part !== "").join("\n\n"));
+  print(parts.join("\n\n"));
 }
 reportFailures(store);

@@ -1,6 +1,9 @@
 /** Short runs of the whole benchmark. */
 import assert from "node:assert/strict";
+import { CALL_BYTES_MAX } from "../lib/client/batch_lines.ts";
+import { type BenchLoad, runBenchLoad } from "./bench/load.ts";
 import type { BenchRow } from "./bench/rounds.ts";
+import { etcdVersion, startEtcd } from "./bench/systems.ts";
 
 /** A row of an earlier run, for `--compare`. */
 const EARLIER = {
@@ -69,10 +72,42 @@ Deno.test("bench --multiplex: both ways take turns, and are compared", async () 
     "dynamo 0",
     "multiplex 0",
   ]);
+  assert.ok(store[0].callsPerBatch === 1 && store[1].callsPerBatch > 1);
   assert.equal(
     multiplexRatios.dynamo[0].opsPerSecond,
     store[1].opsPerSecond / store[0].opsPerSecond,
   );
+});
+
+Deno.test("etcd accepts the largest transactions, and answers each call in them", {
+  ignore: await etcdVersion() === null,
+}, async () => {
+  await using running = new AsyncDisposableStack();
+  const { dialect, hosts } = running.adopt(await startEtcd("calm", "etcd-txn"), (it) => it.close());
+  const run = async (given: Pick<BenchLoad, "operation" | "keys">) => {
+    const { ok, batches, failure } = await runBenchLoad({
+      dialect,
+      hosts,
+      clients: 32,
+      countMax: 32,
+      prefix: "k-",
+      firstKey: 0,
+      stride: 1,
+      valueBytes: CALL_BYTES_MAX,
+      durationMs: 60_000,
+      seed: "s",
+      ...given,
+    });
+    assert.equal(batches, 1);
+    return { ok, failure };
+  };
+  const allOk = { ok: 32, failure: null };
+  assert.deepEqual(await run({ operation: "put", keys: 32 }), allOk);
+  assert.deepEqual(await run({ operation: "overwrite", keys: 10 }), allOk);
+  assert.deepEqual(await run({ operation: "get", keys: 32 }), allOk);
+  const halfMissing = await run({ operation: "get", keys: 64 });
+  assert.ok(halfMissing.ok > 0);
+  assert.match(halfMissing.failure ?? "", /^'k-\d\d' was not found$/);
 });
 
 Deno.test("bench --json: reports every load, compares it, and sums up profiles", async () => {

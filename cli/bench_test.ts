@@ -1,15 +1,14 @@
 /** Unit tests of the benchmark's parts. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { createServer, type ServerHttp2Stream } from "node:http2";
-import type { AddressInfo } from "node:net";
-import { compareRows, compareSystems, parseEarlierRun } from "./bench/comparison.ts";
+import { compareRows, parseEarlierRun, ratiosOf } from "./bench/comparison.ts";
 import { HttpConnection, httpRequest } from "./bench/http_connection.ts";
 import { type BenchLoad, runBenchLoad } from "./bench/load.ts";
 import { busyMsIn, cpuMsIn, residentBytesIn, usageOf } from "./bench/process_usage.ts";
 import { summarise } from "./bench/profiles.ts";
 import type { BenchRow } from "./bench/rounds.ts";
 import { markSteps } from "./bench/sweep.ts";
+import { ratioTables } from "./bench/tables.ts";
 
 async function withServer(
   handle: (request: Request) => Response | Promise<Response>,
@@ -151,7 +150,7 @@ Deno.test("waiting calls share a batch, each with its own context and status", a
     const given = { dialect: "multiplex", contexts: new Map([["p-1", "old "]]) } as const;
     const many = await runBenchLoad(load(host, { ...given, clients: 40, countMax: 40 }));
     assert.deepEqual(seen.splice(0).sort(), ["POST 32", "POST 8"]);
-    assert.deepEqual([many.ok, many.failed], [38, 2]);
+    assert.deepEqual([many.ok, many.failed, many.batches], [38, 2, 2]);
     assert.match(many.failure ?? "", /^503 /);
     assert.deepEqual([many.contexts.get("p-1"), many.contexts.get("p-7")], ["old p-1", "p-7"]);
     await runBenchLoad(load(host, { ...given, clients: 1, countMax: 2 }));
@@ -212,7 +211,7 @@ Deno.test("etcd's rows of an earlier run are compared only if it asked by gRPC",
 Deno.test("each round is compared with etcd's turn in it, and an outlier does not decide", () => {
   const etcd = { ...row([100, 10, 100], 1), system: "etcd" };
   const rows = [row([200, 30, 9_000], 1), etcd, { ...row([1], 1), clients: 64 }];
-  const [ratio, ...others] = compareSystems(rows, "dynamo", "etcd");
+  const [ratio, ...others] = ratiosOf(rows, false).ratios;
   assert.deepEqual(
     [ratio?.opsPerSecond, ratio?.rounds, others],
     [3, {
@@ -221,6 +220,26 @@ Deno.test("each round is compared with etcd's turn in it, and an outlier does no
       high: 90,
     }, []],
   );
+});
+
+Deno.test("single calls are set beside etcd's single calls, and batches beside transactions", () => {
+  const rows = [
+    row([100], 8),
+    { ...row([300], 4), system: "multiplex" },
+    { ...row([200], 2), system: "etcd" },
+    { ...row([1_200], 0.5), system: "etcd-txn" },
+  ];
+  const titleAndRatios = (table: string) => [
+    table.split("  ")[0],
+    ...table.match(/\S+(?= \()/g) ?? [],
+  ];
+  assert.deepEqual(ratioTables(ratiosOf(rows, true)).map(titleAndRatios), [
+    ["single requests over etcd's single calls", "0.50", "4.00"],
+    ["batches over etcd's transactions", "0.25", "8.00"],
+    ["batches over single requests", "3.00", "0.50"],
+  ]);
+  const [withoutCpu] = ratiosOf([row([100], null), ...rows.slice(1)], false).ratios;
+  assert.deepEqual([withoutCpu?.opsPerSecond, withoutCpu?.cpuMsPerOperation], [0.5, null]);
 });
 
 Deno.test("a sweep marks a point far below what its neighbours imply, and no slope", () => {
@@ -268,88 +287,6 @@ Deno.test("a load counts failures separately and reports the first one", async (
     const { ok, failed, failure, latencies } = await runBenchLoad(load(host, { countMax: 4 }));
     assert.deepEqual([ok, failed, failure, latencies.count], [0, 4, "503 no room", 0]);
   });
-});
-
-/** Runs a load on a mock of etcd. `answer` gets each request once it is complete. */
-async function loadOnEtcd(
-  given: Partial<BenchLoad>,
-  answer: (stream: ServerHttp2Stream, request: Buffer, path: unknown) => void,
-) {
-  // The mock's stream window is smaller than the default, so the client must obey the server's
-  // setting.
-  const server = createServer({ settings: { initialWindowSize: 20_000 } });
-  server.on("stream", (stream: ServerHttp2Stream, headers) => {
-    const pieces: Buffer[] = [];
-    stream.on("error", () => {}).on("data", (piece: Buffer) => pieces.push(piece));
-    stream.on("end", () => answer(stream, Buffer.concat(pieces), headers[":path"]));
-  });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  try {
-    const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-    return await runBenchLoad(load(host, { dialect: "etcd", countMax: 4, ...given }));
-  } finally {
-    await new Promise((resolve) => server.close(resolve));
-  }
-}
-
-/**
- * The protobuf bytes of an etcd response's header. `FOUND` adds the tag of the field with the found
- * keys.
- */
-const HEADER = Buffer.of(0x0a, 2, 0x18, 7);
-const FOUND = Buffer.of(...HEADER, 0x12);
-
-function reply(stream: ServerHttp2Stream, message: Buffer, length = message.length): void {
-  const prefix = Buffer.alloc(5);
-  prefix.writeUInt32BE(length, 1);
-  stream.respond({ ":status": 200 }, { waitForTrailers: true });
-  stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
-  stream.end(Buffer.concat([prefix, message]));
-}
-
-Deno.test("etcd's clients share a connection, and put values beyond its windows", async () => {
-  const sessions = new Set<unknown>();
-  const seen: string[] = [];
-  const { ok } = await loadOnEtcd({ valueBytes: 1_048_576 }, (stream, request, path) => {
-    sessions.add(stream.session);
-    seen.push(`${path} ${request.toString("latin1", 0, 15)} ${request.length}`);
-    reply(stream, HEADER);
-  });
-  const put = (key: number) =>
-    `/etcdserverpb.KV/Put \0\0\x10\0\x09\x0a\x03p-${key}\x12\x80\x80\x40v 1048590`;
-  assert.deepEqual([ok, sessions.size, seen.sort()], [4, 1, [1, 3, 5, 7].map(put)]);
-});
-
-Deno.test("etcd's clients get more than a window of values, and acknowledge", async () => {
-  const large = Buffer.concat([FOUND], 1_048_576);
-  const seen = new Set<string>();
-  const { ok } = await loadOnEtcd({ operation: "get", countMax: 20 }, (stream, request, path) => {
-    stream.session?.ping((error) => {
-      seen.add(`${path} ${request.length} ${error} ${stream.session?.pendingSettingsAck}`);
-      reply(stream, large);
-    });
-  });
-  assert.deepEqual([ok, [...seen]], [20, ["/etcdserverpb.KV/Range 10 null false"]]);
-});
-
-Deno.test("a call to etcd fails with its reason, and GOAWAY ends the load", async () => {
-  const refusal = { ":status": 200, "grpc-status": "8", "grpc-message": "no space" };
-  const cases: [RegExp, (stream: ServerHttp2Stream) => void][] = [
-    [/^grpc-status 8: no space$/, (stream) => stream.respond(refusal, { endStream: true })],
-    [/^'p-\d' was not found$/, (stream) => reply(stream, HEADER)],
-    [/^the answer must have 105 bytes: it has 10$/, (stream) => reply(stream, FOUND, 100)],
-    [/^the call was reset with error 7$/, (stream) => stream.close(7)],
-    [/^the answer has no grpc-status$/, (stream) => stream.end(FOUND)],
-  ];
-  for (const [reason, answer] of cases) {
-    const { ok, failed, failure } = await loadOnEtcd({ operation: "get" }, answer);
-    assert.deepEqual([ok, failed], [0, 4]);
-    assert.match(failure ?? "", reason);
-  }
-  await assert.rejects(
-    loadOnEtcd({ clients: 1 }, (stream) => stream.session?.goaway(11)),
-    /the server sent GOAWAY with error 11/,
-  );
 });
 
 Deno.test("CPU time and memory are read from /proc", async () => {

@@ -1,11 +1,10 @@
 /**
  * Combines the benchmark's concurrent calls into batches, much as the client library does with
- * `multiplex`. The batches go to the nodes in turn.
+ * `multiplex`. The batches go to the nodes in turn. This store and etcd get their batches from this
+ * one class, so that the same rules decide their sizes.
  */
 import { CALL_BYTES_MAX } from "../../lib/client/batch_lines.ts";
 import { RUNNING_LINES_MAX } from "../../lib/node_api/batch_limits.ts";
-import type { HttpConnection } from "./http_connection.ts";
-import { callAlone, type CallData, callTogether } from "./node_calls.ts";
 
 /**
  * A node with this many requests in flight is busy. Its next batch keeps collecting calls until one
@@ -17,24 +16,33 @@ interface Call extends PromiseWithResolvers<string | null> {
   readonly key: string;
 }
 
+/** Reports the outcome of a batch's call: the failure's text, or null on success. */
+export type OnAnswer = (index: number, failure: string | null) => void;
+
+/** Makes the calls of a load on one node. Both methods reject if the connection breaks. */
+export interface BatchReceiver {
+  /** Makes a single call. Resolves with the failure's text, or with null on success. */
+  alone(key: string): Promise<string | null>;
+  /** Makes the calls as a batch, and calls `onAnswer` once with the index of each key. */
+  together(keys: readonly string[], onAnswer: OnAnswer): Promise<void>;
+}
+
 interface Target {
-  readonly host: string;
-  readonly idle: HttpConnection[];
+  readonly receiver: BatchReceiver;
   requests: number;
 }
 
 export class Batcher {
+  /** The number of batches sent, including those of one call. */
+  batches = 0;
   /** The nodes as a queue: the first gets the next batch, and then moves to the end. */
   private readonly targets: Target[];
   private readonly waiting: Call[] = [];
   private timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(
-    hosts: readonly string[],
-    private readonly data: CallData,
-    private readonly open: (host: string) => Promise<HttpConnection>,
-  ) {
-    this.targets = hosts.map((host) => ({ host, idle: [], requests: 0 }));
+  /** `sentBytes` is the size of the value that each call sends, which is 0 for gets. */
+  constructor(receivers: readonly BatchReceiver[], private readonly sentBytes: number) {
+    this.targets = receivers.map((receiver) => ({ receiver, requests: 0 }));
   }
 
   /**
@@ -44,7 +52,7 @@ export class Batcher {
   call(key: string): Promise<string | null> {
     const { promise, resolve, reject } = Promise.withResolvers<string | null>();
     const count = this.waiting.push({ key, promise, resolve, reject });
-    if (count === RUNNING_LINES_MAX || (this.data.value?.length ?? 0) > CALL_BYTES_MAX) this.send();
+    if (count === RUNNING_LINES_MAX || this.sentBytes > CALL_BYTES_MAX) this.send();
     else if (count === 1) queueMicrotask(() => this.sendUnlessBusy());
     return promise;
   }
@@ -60,19 +68,14 @@ export class Batcher {
     this.timer = undefined;
     const calls = this.waiting.splice(0);
     const keys = calls.map(({ key }) => key);
-    const answer = (index: number, failure: string | null) => calls[index]?.resolve(failure);
+    const answer: OnAnswer = (index, failure) => calls[index]?.resolve(failure);
     const target = this.targets.shift() as Target;
     this.targets.push(target);
     target.requests++;
+    this.batches++;
     try {
-      const connection = target.idle.pop() ?? await this.open(target.host);
-      let status = 200;
-      if (keys.length > 1) status = await callTogether(connection, keys, this.data, answer);
-      else answer(0, await callAlone(connection, keys[0] as string, this.data));
-      // The connection of a refused batch is not reused: a node that refuses a batch without
-      // reading it closes the connection.
-      if (status === 200) target.idle.push(connection);
-      else connection.close();
+      if (keys.length > 1) await target.receiver.together(keys, answer);
+      else answer(0, await target.receiver.alone(keys[0] as string));
     } catch (error) {
       for (const { reject } of calls) reject(error);
     }

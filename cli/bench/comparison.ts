@@ -2,28 +2,56 @@
 import { type Quartiles, quartilesOf } from "./quartiles.ts";
 import type { BenchRow, LoadKind, RoundFigures } from "./rounds.ts";
 
-/** The throughput of one system divided by another's under the same load. */
+/** The figures of one system divided by another's under the same load. */
 export interface Ratio extends LoadKind {
   /** The median of the rounds' throughput ratios. */
   readonly opsPerSecond: number;
+  /** The quartiles of the rounds' throughput ratios. */
   readonly rounds: Quartiles;
+  /** The ratio of CPU time per operation, or null if it could not be measured. */
+  readonly cpuMsPerOperation: Quartiles | null;
+}
+
+/** The ratios of a run. Those with etcd compare only the same way of sending calls. */
+export interface Ratios {
+  /** Our single requests over etcd's single calls. */
+  readonly ratios: readonly Ratio[];
+  /** Absent if the run has no batches. */
+  readonly multiplexRatios?: {
+    /** Our batches over our single requests. */
+    readonly dynamo: readonly Ratio[];
+    /** Our batches over etcd's transactions. */
+    readonly etcd: readonly Ratio[];
+  };
+}
+
+export function ratiosOf(rows: readonly BenchRow[], hasBatches: boolean): Ratios {
+  const ratios = compareSystems(rows, "dynamo", "etcd");
+  if (!hasBatches) return { ratios };
+  const dynamo = compareSystems(rows, "multiplex", "dynamo");
+  const etcd = compareSystems(rows, "multiplex", "etcd-txn");
+  return { ratios, multiplexRatios: { dynamo, etcd } };
 }
 
 /**
- * Returns the throughput of `system` divided by that of `other`, for each load. Each round is
+ * Returns the figures of `system` divided by those of `other`, for each load. Each round is
  * compared with the other system's turn in the same round, when the machine was about equally busy.
  */
-export function compareSystems(rows: readonly BenchRow[], system: string, other: string): Ratio[] {
+function compareSystems(rows: readonly BenchRow[], system: string, other: string): Ratio[] {
   return rows.filter((row) => row.system === system).flatMap((ours) => {
     const theirs = rows.find((row) => isSameLoad(row, { ...ours, system: other }));
-    const rounds = quartilesOf(
-      ours.rounds.map(({ opsPerSecond }, i) =>
-        opsPerSecond / (theirs?.rounds[i]?.opsPerSecond ?? NaN)
-      ),
-    );
+    const ratio = (figure: keyof RoundFigures) =>
+      quartilesOf(
+        ours.rounds.map((round, i) =>
+          (round[figure] ?? NaN) / (theirs?.rounds[i]?.[figure] ?? NaN)
+        ),
+      );
+    const rounds = ratio("opsPerSecond");
     if (rounds === null) return [];
     const { operation, clients, valueBytes } = ours;
-    return [{ operation, clients, valueBytes, opsPerSecond: rounds.middle, rounds }];
+    const load = { operation, clients, valueBytes };
+    const cpuMsPerOperation = ratio("cpuMsPerOperation");
+    return [{ ...load, opsPerSecond: rounds.middle, rounds, cpuMsPerOperation }];
   });
 }
 

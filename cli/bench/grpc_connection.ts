@@ -2,8 +2,8 @@
  * A minimal gRPC connection over cleartext HTTP/2 (RFC 9113), with many unary calls at a time.
  *
  * The load generator should cost little compared with the server, and `node:http2` takes several
- * times the CPU time for a call. This client reads only the status and the first bytes of each
- * answer.
+ * times the CPU time for a call. This client keeps only the status of each answer, and as many of
+ * its bytes as the caller asks for.
  */
 import { Buffer } from "node:buffer";
 import { INITIAL_WINDOW_BYTES } from "../../nodes/rpc/http2/frame_writer.ts";
@@ -24,8 +24,8 @@ import { decodeHeaders, encodeHeaders } from "../../nodes/rpc/http2/hpack.ts";
 interface GrpcResponse {
   /** The gRPC error as text, or null if the status is OK. */
   readonly failure: string | null;
-  /** The first {@link KEPT_BYTES} bytes of the response message. */
-  readonly beginning: Uint8Array;
+  /** The response message, or as much of its beginning as the caller has asked for. */
+  readonly message: Uint8Array;
 }
 
 interface Call extends Omit<PromiseWithResolvers<GrpcResponse>, "promise"> {
@@ -36,8 +36,9 @@ interface Call extends Omit<PromiseWithResolvers<GrpcResponse>, "promise"> {
    * the server may change the initial window at any time.
    */
   credit: number;
-  /** The first bytes of the response. `receivedBytes` counts all its bytes. */
-  received: Uint8Array;
+  /** The first `keptBytes` bytes of the response. `receivedBytes` counts all its bytes. */
+  readonly kept: Uint8Array[];
+  readonly keptBytes: number;
   receivedBytes: number;
 }
 
@@ -54,7 +55,6 @@ const WINDOW_BYTES = 16 * 1_048_576;
  * length.
  */
 const PREFIX_BYTES = 5;
-const KEPT_BYTES = 59;
 const NOTHING = new Uint8Array(0);
 
 export class GrpcConnection {
@@ -62,6 +62,8 @@ export class GrpcConnection {
   /** The calls whose request body waits for room in a flow-control window. */
   private readonly blocked = new Set<Call>();
   private readonly outbox: Frame[] = [];
+  /** The encoded request headers, by path. */
+  private readonly heads = new Map<string, Uint8Array>();
   private nextStream = 1;
   private sendWindow = INITIAL_WINDOW_BYTES;
   private receiveWindow = INITIAL_WINDOW_BYTES;
@@ -69,35 +71,24 @@ export class GrpcConnection {
   private written: Promise<void> = Promise.resolve();
   private error: unknown = null;
 
-  private constructor(private readonly socket: Deno.TcpConn, private readonly head: Uint8Array) {
+  private constructor(private readonly socket: Deno.TcpConn, private readonly authority: string) {
     this.send(FrameType.settings, 0, 0, SETTINGS);
     this.read().catch((error) => this.end(error));
   }
 
-  /**
-   * Opens a connection on which every call goes to `path`, which has the form
-   * `/package.Service/Method`.
-   */
-  static async open(hostname: string, port: number, path: string): Promise<GrpcConnection> {
+  static async open(hostname: string, port: number): Promise<GrpcConnection> {
     const socket = await Deno.connect({ hostname, port });
     socket.setNoDelay(true);
     await socket.write(PREFACE);
-    const headers = Object.entries({
-      ":method": "POST",
-      ":scheme": "http",
-      ":authority": `${hostname}:${port}`,
-      ":path": path,
-      "content-type": "application/grpc",
-      te: "trailers",
-    });
-    return new GrpcConnection(socket, encodeHeaders(new Map(headers)));
+    return new GrpcConnection(socket, `${hostname}:${port}`);
   }
 
   /**
-   * Makes a call whose request message is `pieces` joined together. Rejects if the connection ends
-   * first.
+   * Calls `path`, which has the form `/package.Service/Method`, with a request message that is
+   * `pieces` joined together. Keeps at most `keptBytes` of the response message. Rejects if the
+   * connection ends first.
    */
-  call(pieces: readonly Uint8Array[]): Promise<GrpcResponse> {
+  call(path: string, pieces: readonly Uint8Array[], keptBytes: number): Promise<GrpcResponse> {
     if (this.error !== null) return Promise.reject(this.error);
     const unsent = Buffer.concat([new Uint8Array(PREFIX_BYTES), ...pieces]);
     writeUint32(unsent, 1, unsent.length - PREFIX_BYTES);
@@ -109,18 +100,33 @@ export class GrpcConnection {
       stream,
       unsent,
       credit: 0,
-      received: NOTHING,
+      kept: [],
+      keptBytes: PREFIX_BYTES + keptBytes,
       receivedBytes: 0,
     };
     this.nextStream += 2;
     this.calls.set(stream, call);
-    this.send(FrameType.headers, Flag.endHeaders, stream, this.head);
+    this.send(FrameType.headers, Flag.endHeaders, stream, this.headFor(path));
     if (!this.sendBody(call)) this.blocked.add(call);
     return promise;
   }
 
   close(): void {
     this.socket.close();
+  }
+
+  private headFor(path: string): Uint8Array {
+    return this.heads.getOrInsertComputed(path, () => {
+      const headers = Object.entries({
+        ":method": "POST",
+        ":scheme": "http",
+        ":authority": this.authority,
+        ":path": path,
+        "content-type": "application/grpc",
+        te: "trailers",
+      });
+      return encodeHeaders(new Map(headers));
+    });
   }
 
   private async read(): Promise<never> {
@@ -141,7 +147,7 @@ export class GrpcConnection {
       case FrameType.data:
         return this.onData(frame, call);
       case FrameType.headers:
-        if (call && flags & Flag.endStream) this.finish(call, failureOf(call, contentOf(frame)));
+        if (flags & Flag.endStream) this.finish(call, failureOf(contentOf(frame)));
         return;
       case FrameType.resetStream:
         return this.finish(call, `the call was reset with error ${readUint31(payload, 0)}`);
@@ -173,8 +179,9 @@ export class GrpcConnection {
     }
     if (call === undefined) return;
     const content = contentOf(frame);
-    const room = PREFIX_BYTES + KEPT_BYTES - call.received.length;
-    if (room > 0) call.received = Buffer.concat([call.received, content.subarray(0, room)]);
+    const room = call.keptBytes - call.receivedBytes;
+    // The content is copied, because the next read from the socket overwrites it.
+    if (room > 0) call.kept.push(Buffer.from(content.subarray(0, room)));
     call.receivedBytes += content.length;
     if (frame.flags & Flag.endStream) this.finish(call, "the answer has no grpc-status");
   }
@@ -183,7 +190,11 @@ export class GrpcConnection {
     if (call === undefined) return;
     this.calls.delete(call.stream);
     this.blocked.delete(call);
-    call.resolve({ failure, beginning: call.received.subarray(PREFIX_BYTES) });
+    const received = Buffer.concat(call.kept);
+    call.resolve({
+      failure: failure ?? lengthFailureOf(received, call.receivedBytes),
+      message: received.subarray(PREFIX_BYTES),
+    });
   }
 
   private end(error: unknown): void {
@@ -230,14 +241,15 @@ export class GrpcConnection {
   }
 }
 
-/**
- * Returns why a finished call has failed, from its trailers and the length of its response; null if
- * it has succeeded.
- */
-function failureOf({ received, receivedBytes }: Call, trailers: Uint8Array): string | null {
+/** Returns the error in a call's trailers as text, or null if their status is OK. */
+function failureOf(trailers: Uint8Array): string | null {
   const headers = decodeHeaders(trailers);
   const status = headers.get("grpc-status") ?? "missing";
-  if (status !== "0") return `grpc-status ${status}: ${headers.get("grpc-message") ?? ""}`;
+  return status === "0" ? null : `grpc-status ${status}: ${headers.get("grpc-message") ?? ""}`;
+}
+
+/** Returns an error's text unless the response has the length that its prefix announces. */
+function lengthFailureOf(received: Uint8Array, receivedBytes: number): string | null {
   const bytes = PREFIX_BYTES + (receivedBytes < PREFIX_BYTES ? 0 : readUint31(received, 1));
   if (receivedBytes === bytes) return null;
   return `the answer must have ${bytes} bytes: it has ${receivedBytes}`;

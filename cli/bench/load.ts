@@ -6,7 +6,6 @@
  * on real processes. That costs nothing measurable: with or without it, a request takes the
  * generator 9 µs of CPU time.
  */
-import { Buffer } from "node:buffer";
 import type { RecorderSnapshot } from "../../lib/stats/histogram.ts";
 import { inOrder, uniform } from "../../lib/random/keys.ts";
 import { COUNT_MAX } from "../../lib/experiments/workload/load.ts";
@@ -14,9 +13,10 @@ import type { Tally } from "../../lib/experiments/workload/tally.ts";
 import { runLoad } from "../../lib/experiments/workload/wall_clock_load.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { Batcher } from "./batcher.ts";
+import { EtcdCalls } from "./etcd_calls.ts";
 import { GrpcConnection } from "./grpc_connection.ts";
 import { HttpConnection } from "./http_connection.ts";
-import { callAlone } from "./node_calls.ts";
+import { callAlone, nodeReceiver } from "./node_calls.ts";
 
 /**
  * The kinds of operation to measure. A `put` writes a new key. An `overwrite` replaces the version
@@ -25,9 +25,19 @@ import { callAlone } from "./node_calls.ts";
 export type BenchOperation = "put" | "overwrite" | "get";
 /**
  * The API through which the load reaches a store. `multiplex` is this store's API with concurrent
- * calls sent in batches.
+ * calls sent in batches, and `etcd-txn` is etcd's with such batches sent as transactions.
  */
-export type Dialect = "dynamo" | "multiplex" | "etcd";
+export type Dialect = DynamoDialect | EtcdDialect;
+export type DynamoDialect = "dynamo" | "multiplex";
+export type EtcdDialect = "etcd" | "etcd-txn";
+
+/** For each dialect, the dialect that sends single calls to the same store. */
+export const SINGLE_DIALECTS: Readonly<Record<Dialect, Dialect>> = {
+  dynamo: "dynamo",
+  multiplex: "dynamo",
+  etcd: "etcd",
+  "etcd-txn": "etcd",
+};
 
 export interface BenchLoad {
   readonly dialect: Dialect;
@@ -63,6 +73,8 @@ export type Contexts = ReadonlyMap<string, string>;
 export interface LoadOutcome {
   readonly ok: number;
   readonly failed: number;
+  /** The number of batches that held the operations. A single call counts as a batch. */
+  readonly batches: number;
   readonly elapsedMs: number;
   readonly latencies: RecorderSnapshot;
   /** The text of the first failure, or null if every operation has succeeded. */
@@ -77,12 +89,18 @@ export interface LoadOutcome {
  */
 type Client = (key: string) => Promise<string | null>;
 
+/** A client for each of the load's callers, or one batcher that they all share. */
+type Senders = Client[] | Batcher;
+
 export async function runBenchLoad(load: BenchLoad): Promise<LoadOutcome> {
   using connections = new DisposableStack();
   const contexts = new Map(load.contexts);
-  const idle = load.dialect === "etcd"
-    ? await etcdClients(load, connections)
-    : await dynamoClients(load, connections, contexts);
+  const value = load.operation === "get" ? null : "v".repeat(load.valueBytes);
+  const senders = SINGLE_DIALECTS[load.dialect] === "etcd"
+    ? await etcdSenders(load, value, connections)
+    : await dynamoSenders(load, value, connections, contexts);
+  const isBatched = senders instanceof Batcher;
+  const idle = isBatched ? spread([(key: string) => senders.call(key)], load.clients) : senders;
   const { prefix, firstKey: first, stride } = load;
   const operation = load.operation === "get" ? "get" : "put";
   let failure: string | null = null;
@@ -109,65 +127,51 @@ export async function runBenchLoad(load: BenchLoad): Promise<LoadOutcome> {
     },
   });
   const { ok, failed, latency } = tallies.get(operation) as Tally;
-  return { ok, failed, elapsedMs, latencies: latency.snapshot(), failure, contexts };
+  const batches = isBatched ? senders.batches : ok + failed;
+  return { ok, failed, batches, elapsedMs, latencies: latency.snapshot(), failure, contexts };
 }
 
-/**
- * Opens the load's clients for this store. Each has its own connection, except with `multiplex`,
- * where all share one batcher.
- */
-async function dynamoClients(
+/** Connects to this store. Without batches, each client has its own connection. */
+async function dynamoSenders(
   load: BenchLoad,
+  value: string | null,
   connections: DisposableStack,
   contexts: Map<string, string>,
-): Promise<Client[]> {
-  const data = {
-    value: load.operation === "get" ? null : "v".repeat(load.valueBytes),
-    contexts: load.contexts === undefined ? null : contexts,
-  };
+): Promise<Senders> {
+  const data = { value, contexts: load.contexts === undefined ? null : contexts };
   const open = async (host: string) =>
     connections.adopt(await HttpConnection.open(...addressOf(host)), (each) => each.close());
   if (load.dialect === "multiplex") {
-    // With fewer clients than nodes, the batches go only to the nodes that those clients would use
-    // without batching.
-    const batcher = new Batcher(load.hosts.slice(0, load.clients), data, open);
-    return spread([(key: string) => batcher.call(key)], load.clients);
+    const nodes = usedHosts(load).map((host) => nodeReceiver(() => open(host), data));
+    return new Batcher(nodes, value?.length ?? 0);
   }
   const opened = await Promise.all(spread(load.hosts, load.clients).map(open));
   return opened.map((connection) => (key) => callAlone(connection, key, data));
 }
 
-/**
- * Opens the load's clients for etcd. The clients of one member share a connection, as they do in
- * etcd's own client. The messages follow etcd's `rpc.proto`: field 1 of a request is the key, and
- * field 2 of a put is the value.
- */
-async function etcdClients(load: BenchLoad, connections: DisposableStack): Promise<Client[]> {
-  const isPut = load.operation !== "get";
-  const path = `/etcdserverpb.KV/${isPut ? "Put" : "Range"}`;
-  const value = isPut ? protobufField(2, "v".repeat(load.valueBytes)) : [];
-  const members = await Promise.all(load.hosts.map(async (host): Promise<Client> => {
-    const connection = await GrpcConnection.open(...addressOf(host), path);
-    connections.defer(() => connection.close());
-    return async (key) => {
-      const { failure, beginning } = await connection.call([...protobufField(1, key), ...value]);
-      if (failure !== null || isPut) return failure;
-      // Every requested key exists, so the response must have field 2 (the found keys) right after
-      // its short header field.
-      return beginning[2 + (beginning[1] ?? 0)] === tagOf(2) ? null : `'${key}' was not found`;
-    };
-  }));
-  return spread(members, load.clients);
+/** Connects to etcd. All calls to one member share a connection, as in etcd's own client. */
+async function etcdSenders(
+  load: BenchLoad,
+  value: string | null,
+  connections: DisposableStack,
+): Promise<Senders> {
+  const members = await Promise.all(
+    usedHosts(load).map(async (host) => {
+      const connection = await GrpcConnection.open(...addressOf(host));
+      connections.defer(() => connection.close());
+      return new EtcdCalls(connection, value);
+    }),
+  );
+  if (load.dialect === "etcd-txn") return new Batcher(members, value?.length ?? 0);
+  return spread(members.map((member): Client => (key) => member.alone(key)), load.clients);
 }
 
-/** Returns the tag byte of a length-delimited protobuf field. */
-const tagOf = (field: number): number => field << 3 | 2;
-
-function protobufField(field: number, text: string): Uint8Array[] {
-  const head = [tagOf(field)];
-  let length = text.length;
-  for (; length >= 128; length >>= 7) head.push(length & 127 | 128);
-  return [Uint8Array.of(...head, length), Buffer.from(text, "latin1")];
+/**
+ * Returns the nodes that get the load. With fewer clients than nodes, batches go only to the nodes
+ * that those clients would use without batching.
+ */
+function usedHosts({ hosts, clients }: BenchLoad): readonly string[] {
+  return hosts.slice(0, clients);
 }
 
 /** Returns a list of `length` elements that repeats `items` round-robin. */

@@ -3,6 +3,7 @@
  * calls as one `POST /kv`.
  */
 import { BATCH_PATH, BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
+import type { BatchReceiver, OnAnswer } from "./batcher.ts";
 import { type HttpConnection, httpRequest } from "./http_connection.ts";
 
 /**
@@ -49,7 +50,7 @@ export async function callTogether(
   connection: HttpConnection,
   keys: readonly string[],
   { value, contexts }: CallData,
-  onAnswer: (index: number, failure: string | null) => void,
+  onAnswer: OnAnswer,
 ): Promise<number> {
   const method = value === null
     ? `"method":"get"`
@@ -75,4 +76,24 @@ export async function callTogether(
   });
   for (const index of unanswered) onAnswer(index, `${status} from POST /kv: ${problem}`);
   return status;
+}
+
+/** Returns a receiver that sends each request on an idle connection, or on one that it opens. */
+export function nodeReceiver(open: () => Promise<HttpConnection>, data: CallData): BatchReceiver {
+  const idle: HttpConnection[] = [];
+  return {
+    async alone(key) {
+      const connection = idle.pop() ?? await open();
+      const failure = await callAlone(connection, key, data);
+      idle.push(connection);
+      return failure;
+    },
+    async together(keys, onAnswer) {
+      const connection = idle.pop() ?? await open();
+      // The connection of a refused batch is not reused: a node that refuses a batch without
+      // reading it closes the connection.
+      if (await callTogether(connection, keys, data, onAnswer) === 200) idle.push(connection);
+      else connection.close();
+    },
+  };
 }

@@ -4,7 +4,13 @@
  */
 import { LatencyRecorder } from "../../lib/stats/histogram.ts";
 import { childUrl } from "../../nodes/system/installation.ts";
-import type { BenchLoad, BenchOperation, Contexts, LoadOutcome } from "./load.ts";
+import {
+  type BenchLoad,
+  type BenchOperation,
+  type Contexts,
+  type LoadOutcome,
+  SINGLE_DIALECTS,
+} from "./load.ts";
 import type { LoadMessage } from "./load_worker.ts";
 import { busyMs, type ProcessUsage, usageOf } from "./process_usage.ts";
 import { quartilesOf } from "./quartiles.ts";
@@ -86,6 +92,8 @@ export interface BenchRow extends LoadKind, RoundFigures {
   readonly system: string;
   readonly ok: number;
   readonly failed: number;
+  /** The mean number of operations in a batch, which is 1 for single calls. */
+  readonly callsPerBatch: number;
   /** The median latency. Like the other percentiles, it is null if no operation has succeeded. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
@@ -113,6 +121,7 @@ interface Cell {
   readonly tally: { ok: number; failed: number; elapsedMs: number; failure: string | null };
   readonly nodeCpuMs: number[];
   readonly rounds: RoundFigures[];
+  batches: number;
   generatorCpuMs: number;
   othersCpuMs: number | null;
   memory: readonly number[] | null;
@@ -264,6 +273,7 @@ class StoreUnderLoad {
     const after = await cpuNow(this.system);
     for (const outcome of outcomes) {
       cell.recorder.add(outcome.latencies);
+      cell.batches += outcome.batches;
       tally.failed += outcome.failed;
       tally.failure ??= outcome.failure;
     }
@@ -308,7 +318,7 @@ class StoreUnderLoad {
     const outcomes = await Promise.all(Array.from({ length: workers }, (_, i) => {
       const share = (total: number) => Math.floor(total / workers) + (i < total % workers ? 1 : 0);
       return inWorker(this.workers[i] as Worker, {
-        dialect: dialect === "multiplex" && how.isSingle ? "dynamo" : dialect,
+        dialect: how.isSingle ? SINGLE_DIALECTS[dialect] : dialect,
         operation,
         // Each worker starts at a different node. Otherwise, with one client per worker, the last
         // nodes would get no load.
@@ -381,6 +391,7 @@ function newCell({ system }: StoreUnderLoad, kind: LoadKind): Cell {
     tally: { ok: 0, failed: 0, elapsedMs: 0, failure: null },
     nodeCpuMs: [],
     rounds: [],
+    batches: 0,
     generatorCpuMs: 0,
     othersCpuMs: 0,
     memory: null,
@@ -399,6 +410,7 @@ function rowOf(cell: Cell): BenchRow {
     ...kind,
     ok,
     failed,
+    callsPerBatch: (ok + failed) / cell.batches,
     opsPerSecond: medianOf("opsPerSecond") ?? 0,
     p50Ms,
     p99Ms,

@@ -6,7 +6,7 @@ import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import { launchCluster } from "../../cluster/launcher/launcher.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
 import { scratchDirectory } from "../../nodes/system/scratch.ts";
-import type { Dialect } from "./load.ts";
+import type { Dialect, DynamoDialect, EtcdDialect } from "./load.ts";
 
 /**
  * The conditions under which the systems are measured. With `anti-entropy`, replicas are compared
@@ -33,7 +33,7 @@ interface DynamoSetup {
   /**
    * The API that the load uses, which is also the system's name in the results. Default: `dynamo`.
    */
-  readonly dialect?: Exclude<Dialect, "etcd">;
+  readonly dialect?: DynamoDialect;
   /** The number of nodes. Default: 3. */
   readonly nodes?: number;
   readonly r: number;
@@ -95,9 +95,12 @@ export async function etcdVersion(): Promise<string | null> {
 
 /**
  * Starts three etcd members with their defaults: linearizable reads, and writes on two of three
- * disks. That is comparable to R=W=2.
+ * disks. That is comparable to R=W=2. `dialect` is also the system's name in the results.
  */
-export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
+export async function startEtcd(
+  situation: Situation,
+  dialect: EtcdDialect,
+): Promise<BenchedSystem> {
   const directory = scratchDirectory("bench-etcd");
   const ports = freePorts(HOST, 2 * NODES);
   const urls = ports.map((port) => `http://${HOST}:${port}`);
@@ -154,8 +157,8 @@ export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
   }
   const pids = children.map((child) => child.pid);
   return {
-    name: "etcd",
-    dialect: "etcd",
+    name: dialect,
+    dialect,
     hosts,
     pids,
     afterFill: async () => {

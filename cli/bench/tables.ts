@@ -1,7 +1,7 @@
 /** The results of the benchmark as tables for a terminal. */
 import { formatCount } from "../../lib/text/format.ts";
 import { tableLines } from "../../lib/text/table.ts";
-import type { Comparison, Ratio } from "./comparison.ts";
+import type { Comparison, Ratio, Ratios } from "./comparison.ts";
 import type { ModelRow } from "./models.ts";
 import type { ProfileLine, ProfileSummary } from "./profiles.ts";
 import { formatQuartiles } from "./quartiles.ts";
@@ -25,6 +25,7 @@ export function storeTable(rows: readonly BenchRow[]): string {
     [
       ...header,
       "failed",
+      "batch",
       "CPU ms/op",
       "CPU of each node",
       "MB of each node",
@@ -41,6 +42,7 @@ export function storeTable(rows: readonly BenchRow[]): string {
       ms(row.p99Ms),
       ms(row.p999Ms),
       `${row.failed}`,
+      row.callsPerBatch.toFixed(1),
       ms(row.cpuMsPerOperation),
       row.nodeCpu?.map(percent).join(" ") ?? "-",
       row.nodeMemoryBytes?.map(megabytes).join(" ") ?? "-",
@@ -50,15 +52,25 @@ export function storeTable(rows: readonly BenchRow[]): string {
   );
 }
 
-/**
- * Returns a line for each throughput ratio. `other` names the system in the denominator, and
- * `prefix` begins each line.
- */
-export function ratioLines(ratios: readonly Ratio[], other: string, prefix = ""): string {
-  return ratios.map(({ operation, clients, valueBytes, rounds }) =>
-    `${prefix}${operation}, ${clients} clients, ${valueBytes} bytes: ` +
-    `${formatQuartiles(rounds)} times ${other}`
-  ).join("\n");
+/** Returns a table for each pair of systems that has ratios. */
+export function ratioTables({ ratios, multiplexRatios }: Ratios): string[] {
+  const pairs: [title: string, ratios: readonly Ratio[]][] = [
+    ["single requests over etcd's single calls", ratios],
+    ["batches over etcd's transactions", multiplexRatios?.etcd ?? []],
+    ["batches over single requests", multiplexRatios?.dynamo ?? []],
+  ];
+  return pairs.filter(([, rows]) => rows.length > 0).map(([title, rows]) =>
+    table(
+      [title, "bytes", "clients", "ops/s", "CPU of an op"],
+      rows.map((row) => [
+        row.operation,
+        formatCount(row.valueBytes),
+        `${row.clients}`,
+        formatQuartiles(row.rounds),
+        formatQuartiles(row.cpuMsPerOperation),
+      ]),
+    )
+  );
 }
 
 export function sweepTables({ sizes, clients, nodeDown }: Sweep): string {
