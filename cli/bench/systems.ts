@@ -141,7 +141,9 @@ export async function startEtcd(
   const close = async () => {
     for (const child of children) {
       try {
-        child.kill("SIGTERM");
+        // The data is deleted anyway. After SIGTERM, the leader would wait for seconds to hand over
+        // to a member that is stopping too.
+        child.kill("SIGKILL");
       } catch {
         // The signal failed because the process has already ended.
       }
