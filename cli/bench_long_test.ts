@@ -73,6 +73,10 @@ Deno.test("bench --multiplex: both ways take turns, and are compared", async () 
     "multiplex 0",
   ]);
   assert.ok(store[0].callsPerBatch === 1 && store[1].callsPerBatch > 1);
+  if (Deno.build.os === "linux") {
+    const isShare = (share: number) => share > 0 && share <= 1;
+    assert.deepEqual(store[0].nodeMainThreadShare.map(isShare), [true, true, true]);
+  }
   assert.equal(
     multiplexRatios.dynamo[0].opsPerSecond,
     store[1].opsPerSecond / store[0].opsPerSecond,

@@ -296,5 +296,7 @@ Deno.test("CPU time and memory are read from /proc", async () => {
   const own = await usageOf(Deno.pid);
   if (Deno.build.os === "linux") {
     assert.ok(own !== null && own.cpuMs > 0 && own.residentBytes > 1_000_000);
+    // Deno runs tests on other threads than the main one.
+    assert.ok(own.mainThreadCpuMs < own.cpuMs);
   } else assert.equal(own, null);
 });

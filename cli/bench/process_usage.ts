@@ -6,6 +6,8 @@
 export interface ProcessUsage {
   /** User and system CPU time since the process started, in milliseconds. */
   readonly cpuMs: number;
+  /** The part of `cpuMs` that the main thread has used, or NaN if it cannot be read. */
+  readonly mainThreadCpuMs: number;
   readonly residentBytes: number;
   /** The highest resident memory since the process started. */
   readonly peakBytes: number;
@@ -16,12 +18,19 @@ const TICKS_PER_SECOND = 100;
 
 export async function usageOf(pid: number): Promise<ProcessUsage | null> {
   try {
-    const [stat, status] = await Promise.all([
+    const [stat, status, mainThreadCpuMs] = await Promise.all([
       Deno.readTextFile(`/proc/${pid}/stat`),
       Deno.readTextFile(`/proc/${pid}/status`),
+      // The main thread's id is the id of its process.
+      Deno.readTextFile(`/proc/${pid}/task/${pid}/stat`).then(cpuMsIn, () => NaN),
     ]);
     const peakBytes = residentBytesIn(status, "VmHWM");
-    return { cpuMs: cpuMsIn(stat), residentBytes: residentBytesIn(status), peakBytes };
+    return {
+      cpuMs: cpuMsIn(stat),
+      mainThreadCpuMs,
+      residentBytes: residentBytesIn(status),
+      peakBytes,
+    };
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
     throw error;

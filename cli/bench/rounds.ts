@@ -100,6 +100,12 @@ export interface BenchRow extends LoadKind, RoundFigures {
   readonly p999Ms: number | null;
   /** The CPU use of each node, in cores, or null if it could not be measured. */
   readonly nodeCpu: readonly number[] | null;
+  /**
+   * The share of each node's CPU time that its main thread has used, or null if it could not be
+   * measured. A node of this store runs its JavaScript on that thread, so it can keep at most
+   * 1 / share cores busy. The share sets no such limit for etcd, whose work moves between threads.
+   */
+  readonly nodeMainThreadShare: readonly number[] | null;
   /** The resident memory of each node after the last round. */
   readonly nodeMemoryBytes: readonly number[] | null;
   /** The CPU use of the load generator, in cores. */
@@ -120,6 +126,7 @@ interface Cell {
   readonly recorder: LatencyRecorder;
   readonly tally: { ok: number; failed: number; elapsedMs: number; failure: string | null };
   readonly nodeCpuMs: number[];
+  readonly mainThreadCpuMs: number[];
   readonly rounds: RoundFigures[];
   batches: number;
   generatorCpuMs: number;
@@ -282,9 +289,11 @@ class StoreUnderLoad {
     tally.ok += ok;
     tally.elapsedMs += elapsedMs;
     const spent = (of: (now: CpuNow) => number) => of(after) - of(before);
-    const nodesMs = after.nodes?.map((usage, i) => usage.cpuMs - (before.nodes?.[i]?.cpuMs ?? 0)) ??
-      [];
-    nodesMs.forEach((ms, i) => cell.nodeCpuMs[i] = (cell.nodeCpuMs[i] ?? 0) + ms);
+    const spentByNodes = (time: "cpuMs" | "mainThreadCpuMs") =>
+      after.nodes?.map((usage, i) => usage[time] - (before.nodes?.[i]?.[time] ?? 0)) ?? [];
+    const nodesMs = spentByNodes("cpuMs");
+    addTo(cell.nodeCpuMs, nodesMs);
+    addTo(cell.mainThreadCpuMs, spentByNodes("mainThreadCpuMs"));
     const allNodesMs = nodesMs.reduce((sum, ms) => sum + ms, 0);
     cell.rounds.push({
       opsPerSecond: ok / elapsedMs * 1_000,
@@ -353,6 +362,10 @@ function prefixOf({ valueBytes }: Pick<LoadKind, "valueBytes">): string {
   return `k-${valueBytes}-`;
 }
 
+function addTo(sums: number[], values: readonly number[]): void {
+  values.forEach((value, i) => sums[i] = (sums[i] ?? 0) + value);
+}
+
 interface CpuNow {
   readonly nodes: readonly ProcessUsage[] | null;
   readonly own: ProcessUsage | null;
@@ -390,6 +403,7 @@ function newCell({ system }: StoreUnderLoad, kind: LoadKind): Cell {
     recorder: new LatencyRecorder(),
     tally: { ok: 0, failed: 0, elapsedMs: 0, failure: null },
     nodeCpuMs: [],
+    mainThreadCpuMs: [],
     rounds: [],
     batches: 0,
     generatorCpuMs: 0,
@@ -405,6 +419,8 @@ function rowOf(cell: Cell): BenchRow {
   const medianOf = (figure: keyof RoundFigures) =>
     quartilesOf(cell.rounds.map((round) => round[figure]))?.middle ?? null;
   const isCpuKnown = nodeCpuMs.length > 0;
+  // Both times are rounded to ticks, so their quotient can exceed 1.
+  const shares = cell.mainThreadCpuMs.map((ms, i) => Math.min(1, ms / (nodeCpuMs[i] ?? NaN)));
   return {
     system: system.name,
     ...kind,
@@ -417,6 +433,7 @@ function rowOf(cell: Cell): BenchRow {
     p999Ms,
     cpuMsPerOperation: medianOf("cpuMsPerOperation"),
     nodeCpu: isCpuKnown ? nodeCpuMs.map((spentMs) => spentMs / elapsedMs) : null,
+    nodeMainThreadShare: isCpuKnown && shares.every(Number.isFinite) ? shares : null,
     nodeMemoryBytes: memory,
     generatorCpu: generatorCpuMs / elapsedMs,
     othersCpu: othersCpuMs === null ? null : othersCpuMs / elapsedMs,
