@@ -158,6 +158,28 @@ Deno.test("waiting calls share a batch, each with its own context and status", a
   });
 });
 
+Deno.test("a batch that is answered in parts does not make the next batches smaller", async () => {
+  const sizes: number[] = [];
+  const handle = async (request: Request) => {
+    const lines = (await request.text()).trim().split("\n");
+    sizes.push(lines.length);
+    if (request.method !== "POST") return new Response("");
+    async function* answers() {
+      for (const id of lines.keys()) {
+        yield Buffer.from(`{"id":${id},"status":200}\n`);
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+    }
+    return new Response(ReadableStream.from(answers()));
+  };
+  await withServer(handle, async (host) => {
+    const { ok } = await runBenchLoad(
+      load(host, { dialect: "multiplex", clients: 20, countMax: 60 }),
+    );
+    assert.deepEqual([ok, sizes], [60, [20, 20, 20]]);
+  });
+});
+
 Deno.test("a refused batch fails each of its calls", async () => {
   await withServer(() => new Response("no such route", { status: 404 }), async (host) => {
     const { failed, failure } = await runBenchLoad(

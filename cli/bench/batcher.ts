@@ -1,7 +1,10 @@
 /**
  * Combines the benchmark's concurrent calls into batches, much as the client library does with
- * `multiplex`. The batches go to the nodes in turn. This store and etcd get their batches from this
- * one class, so that the same rules decide their sizes.
+ * `multiplex`. The batches go to the nodes in turn.
+ *
+ * This store and etcd both get their batches from here, and the batches must have the same size. So
+ * all calls of a batch end together, as those of a transaction do. If a call ended as soon as its
+ * line arrived, its caller would go on alone, and only this store's batches would shrink.
  */
 import { CALL_BYTES_MAX } from "../../lib/client/batch_lines.ts";
 import { RUNNING_LINES_MAX } from "../../lib/node_api/batch_limits.ts";
@@ -16,15 +19,14 @@ interface Call extends PromiseWithResolvers<string | null> {
   readonly key: string;
 }
 
-/** Reports the outcome of a batch's call: the failure's text, or null on success. */
-export type OnAnswer = (index: number, failure: string | null) => void;
-
-/** Makes the calls of a load on one node. Both methods reject if the connection breaks. */
+/**
+ * Makes the calls of a load on one node. A call's result is the failure's text, or null on success.
+ * Both methods reject if the connection breaks.
+ */
 export interface BatchReceiver {
-  /** Makes a single call. Resolves with the failure's text, or with null on success. */
   alone(key: string): Promise<string | null>;
-  /** Makes the calls as a batch, and calls `onAnswer` once with the index of each key. */
-  together(keys: readonly string[], onAnswer: OnAnswer): Promise<void>;
+  /** Makes the calls as a batch. Resolves with their results, in the order of `keys`. */
+  together(keys: readonly string[]): Promise<(string | null)[]>;
 }
 
 interface Target {
@@ -68,14 +70,15 @@ export class Batcher {
     this.timer = undefined;
     const calls = this.waiting.splice(0);
     const keys = calls.map(({ key }) => key);
-    const answer: OnAnswer = (index, failure) => calls[index]?.resolve(failure);
     const target = this.targets.shift() as Target;
     this.targets.push(target);
     target.requests++;
     this.batches++;
     try {
-      if (keys.length > 1) await target.receiver.together(keys, answer);
-      else answer(0, await target.receiver.alone(keys[0] as string));
+      const failures = keys.length > 1
+        ? await target.receiver.together(keys)
+        : [await target.receiver.alone(keys[0] as string)];
+      failures.forEach((failure, index) => calls[index]?.resolve(failure));
     } catch (error) {
       for (const { reject } of calls) reject(error);
     }

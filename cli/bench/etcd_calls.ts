@@ -5,7 +5,7 @@
  * A batch is always within etcd's default limits of 128 operations and 1.5 MiB for a request,
  * because the batcher joins at most 32 calls, with values of at most 16 KiB.
  */
-import type { BatchReceiver, OnAnswer } from "./batcher.ts";
+import type { BatchReceiver } from "./batcher.ts";
 import type { GrpcConnection } from "./grpc_connection.ts";
 import { bytesField, fieldsOf, tagOf, textField } from "./protobuf.ts";
 
@@ -46,30 +46,33 @@ export class EtcdCalls implements BatchReceiver {
    * etcd refuses a transaction that puts a key twice. So the second puts of all keys share a second
    * transaction, and so on. These transactions run concurrently, as their callers do.
    */
-  async together(keys: readonly string[], onAnswer: OnAnswer): Promise<void> {
+  async together(keys: readonly string[]): Promise<(string | null)[]> {
     const earlierPuts = new Map<string, number>();
     const transactions = Map.groupBy(keys.entries(), ([, key]) => {
       const count = earlierPuts.get(key) ?? 0;
       if (this.method === PUT) earlierPuts.set(key, count + 1);
       return count;
     });
-    await Promise.all(transactions.values().map((calls) => this.transact(calls, onAnswer)));
+    const failures: (string | null)[] = [];
+    await Promise.all([...transactions.values()].map(async (calls) => {
+      const results = await this.transact(calls.map(([, key]) => key));
+      calls.forEach(([index], at) => failures[index] = results[at] as string | null);
+    }));
+    return failures;
   }
 
-  private async transact(
-    calls: readonly (readonly [index: number, key: string])[],
-    onAnswer: OnAnswer,
-  ): Promise<void> {
+  private async transact(keys: readonly string[]): Promise<(string | null)[]> {
     const { field } = this.method;
-    const request = calls.flatMap(([, key]) =>
+    const request = keys.flatMap((key) =>
       bytesField(SUCCESS, bytesField(field, this.requestFor(key)))
     );
     const { failure, message } = await this.connection.call(TXN_PATH, request, Infinity);
-    const responses = failure === null ? fieldsOf(message, RESPONSES) : [];
-    calls.forEach(([index, key], at) => {
-      const [response] = responses[at] === undefined ? [] : fieldsOf(responses[at], field);
-      if (response !== undefined) onAnswer(index, this.failureIn(response, key));
-      else onAnswer(index, failure ?? `the transaction has no answer for '${key}'`);
+    if (failure !== null) return keys.map(() => failure);
+    const responses = fieldsOf(message, RESPONSES).map((each) => fieldsOf(each, field)[0]);
+    return keys.map((key, at) => {
+      const response = responses[at];
+      if (response === undefined) return `the transaction has no answer for '${key}'`;
+      return this.failureIn(response, key);
     });
   }
 

@@ -3,7 +3,7 @@
  * calls as one `POST /kv`.
  */
 import { BATCH_PATH, BATCH_TYPE } from "../../lib/node_api/batch_limits.ts";
-import type { BatchReceiver, OnAnswer } from "./batcher.ts";
+import type { BatchReceiver } from "./batcher.ts";
 import { type HttpConnection, httpRequest } from "./http_connection.ts";
 
 /**
@@ -50,7 +50,7 @@ export async function callTogether(
   connection: HttpConnection,
   keys: readonly string[],
   { value, contexts }: CallData,
-  onAnswer: OnAnswer,
+  onAnswer: (index: number, failure: string | null) => void,
 ): Promise<number> {
   const method = value === null
     ? `"method":"get"`
@@ -88,12 +88,17 @@ export function nodeReceiver(open: () => Promise<HttpConnection>, data: CallData
       idle.push(connection);
       return failure;
     },
-    async together(keys, onAnswer) {
+    async together(keys) {
       const connection = idle.pop() ?? await open();
+      const failures: (string | null)[] = [];
+      const status = await callTogether(connection, keys, data, (index, failure) => {
+        failures[index] = failure;
+      });
       // The connection of a refused batch is not reused: a node that refuses a batch without
       // reading it closes the connection.
-      if (await callTogether(connection, keys, data, onAnswer) === 200) idle.push(connection);
+      if (status === 200) idle.push(connection);
       else connection.close();
+      return failures;
     },
   };
 }
