@@ -23,6 +23,7 @@
  */
 import { crc32 } from "node:zlib";
 import { type Address, bytesOf, latin1Of } from "./record_address.ts";
+import { Slab } from "../../codec/slab.ts";
 import { StorageError } from "../storage.ts";
 
 /** Deno KV allows values of 64 KiB: larger documents are split into chunks of this size. */
@@ -84,6 +85,8 @@ const intactDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const scratch = new Uint8Array(KEY_AT + KEY_BYTES_LIMIT + COUNT_BYTES + INLINE_BYTES_MAX);
 const scratchView = new DataView(scratch.buffer);
 const keyRoom = scratch.subarray(KEY_AT, KEY_AT + KEY_BYTES_LIMIT);
+/** Holds the finished frames, which live until their commit. */
+const slab = new Slab();
 
 /**
  * Returns a frame that contains the document's JSON, or null if the JSON does not fit into a frame.
@@ -247,7 +250,9 @@ function writeKey(key: string): number {
 function sealed(address: Address, format: number, length: number): Uint8Array {
   scratch[0] = format;
   scratchView.setUint32(1, checksum(address, format, scratch.subarray(5, length)));
-  return scratch.slice(0, length);
+  const frame = slab.take(length);
+  frame.set(scratch.subarray(0, length));
+  return frame;
 }
 
 function checksum(address: Address, format: number, rest: Uint8Array): number {
