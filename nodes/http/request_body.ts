@@ -70,7 +70,17 @@ export class BodyReader {
       const upload = { startedAt: performance.now(), resolve, reader: null, chunks: [], bytes: 0 };
       this.uploads.add(upload);
       if (this.timer === null) this.setTimer(this.limits.deadlineMs);
-      this.receive(upload, request, bytesMax).catch(() => this.end(upload, BROKEN));
+      const onBroken = () => this.end(upload, BROKEN);
+      const announced = Number(request.headers.get("content-length") ?? NaN);
+      if (announced <= Math.min(bytesMax, UNCOUNTED_BYTES_MAX)) {
+        // The server enforces Content-Length, so a small body can be read in one piece. Accessing
+        // `request.body` would turn it into a slower stream.
+        request.bytes().then(
+          (bytes) =>
+            this.end(upload, bytes.length > bytesMax ? TOO_LARGE : { kind: "read", bytes }),
+          onBroken,
+        );
+      } else this.receive(upload, request, announced, bytesMax).catch(onBroken);
     });
   }
 
@@ -78,14 +88,13 @@ export class BodyReader {
     for (const upload of this.uploads) this.abort(upload, why);
   }
 
-  private async receive(upload: Upload, request: Request, bytesMax: number): Promise<void> {
-    const announced = Number(request.headers.get("content-length") ?? NaN);
-    if (announced <= Math.min(bytesMax, UNCOUNTED_BYTES_MAX)) {
-      // The server enforces Content-Length, so a small body can be read in one piece. Accessing
-      // `request.body` would turn it into a slower stream.
-      const bytes = await request.bytes();
-      return this.end(upload, bytes.length > bytesMax ? TOO_LARGE : { kind: "read", bytes });
-    }
+  /** Reads a body as a stream. `announced` is its Content-Length, or NaN if it has none. */
+  private async receive(
+    upload: Upload,
+    request: Request,
+    announced: number,
+    bytesMax: number,
+  ): Promise<void> {
     const reader = request.body?.getReader() ?? null;
     upload.reader = reader;
     if (announced > bytesMax) return await this.refuse(upload, TOO_LARGE);

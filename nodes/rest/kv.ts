@@ -65,9 +65,9 @@ export function kvRoutes({ config }: NodeService, kv: KvHandlers): RouteTable {
     `than ${config.siblingBytesMax} bytes in them. Nothing was stored. Read the key, merge its ` +
     "values, and put the result with the context of that read";
   const options = keyQueries(config);
-  const handler = (method: "get" | "put" | "delete"): Handler => async (request, target) => {
+  const handler = (method: "get" | "put" | "delete"): Handler => (request, target) => {
     const asked = readKeyRequest(method, request, target, options);
-    return responseOf("status" in asked ? asked : await kv.single(request, asked));
+    return "status" in asked ? responseOf(asked) : kv.single(request, asked).then(responseOf);
   };
   return {
     "GET /kv/{key}": {
@@ -180,9 +180,8 @@ export class KvHandlers {
     return this.put("line", call, this.open(call), call.value);
   }
 
-  private async get(source: CallSource, asked: KeyRequest): Promise<HttpAnswer> {
-    const reply = await this.ask({ ...asked.options, method: "get", key: asked.key });
-    return keyAnswer(source, asked, reply, this.answerOptions);
+  private get(source: CallSource, asked: KeyRequest): Promise<HttpAnswer> {
+    return this.answer(source, asked, { ...asked.options, method: "get", key: asked.key });
   }
 
   private async upload(request: Request, asked: KeyRequest): Promise<HttpAnswer> {
@@ -203,18 +202,18 @@ export class KvHandlers {
   ): Promise<HttpAnswer> {
     const { config, meter } = this.service;
     const { length } = bytes;
-    const timeoutMs = await this.budget.take(length, asked.options.timeoutMs ?? config.timeoutMs);
+    const taken = this.budget.take(length, asked.options.timeoutMs ?? config.timeoutMs);
+    const timeoutMs = typeof taken === "number" ? taken : await taken;
     if (typeof timeoutMs === "string") {
       meter.load.offered++;
       return problemAnswer("overloaded", timeoutMs);
     }
-    const value = encodedValue(bytes);
     const request: PutRequest = {
       ...asked.options,
       timeoutMs,
       method: "put",
       key: asked.key,
-      value,
+      value: encodedValue(bytes),
       contentType: asked.contentType,
       ...opened,
     };
@@ -258,14 +257,22 @@ export class KvHandlers {
     });
   }
 
-  private async write(
+  private write(
     source: CallSource,
     asked: KeyRequest,
     request: ClientRequest,
   ): Promise<HttpAnswer> {
     const notReady = this.service.readiness.whyRefused("writes", request);
-    if (notReady !== null) return problemAnswer("not-ready", notReady);
-    return keyAnswer(source, asked, await this.ask(request), this.answerOptions);
+    if (notReady !== null) return Promise.resolve(problemAnswer("not-ready", notReady));
+    return this.answer(source, asked, request);
+  }
+
+  private answer(
+    source: CallSource,
+    asked: KeyRequest,
+    request: ClientRequest,
+  ): Promise<HttpAnswer> {
+    return this.ask(request).then((reply) => keyAnswer(source, asked, reply, this.answerOptions));
   }
 
   private open({ key, token }: KeyRequest): Opened {

@@ -25,12 +25,17 @@ export class PutBudget {
   private readonly queue = new Set<() => boolean>();
 
   /**
-   * Reserves a put's bytes, waiting if needed. Returns its remaining timeout, or why it is refused.
+   * Reserves a put's bytes. Returns its remaining timeout, or why it is refused. The result is a
+   * promise only if the bytes do not fit at once.
    */
-  async take(bytes: number, timeoutMs: number): Promise<number | string> {
+  take(bytes: number, timeoutMs: number): number | Promise<number | string> {
     const inTime = Math.round(timeoutMs * BYTES_PER_MS);
     const budget = Math.min(BYTES_MAX, Math.max(BUDGET_BYTES_MIN, inTime));
     if (bytes < COUNTED_BYTES_MIN || this.tryTake(bytes, budget)) return timeoutMs;
+    return this.wait(bytes, budget, timeoutMs);
+  }
+
+  private async wait(bytes: number, budget: number, timeoutMs: number): Promise<number | string> {
     if (this.waitingBytes + bytes <= BYTES_MAX) {
       const startedAt = performance.now();
       const { promise, resolve } = Promise.withResolvers<boolean>();
