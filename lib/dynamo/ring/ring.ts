@@ -59,6 +59,9 @@ export class Ring {
   private cachedGrid: string | undefined;
   private cachedHolders: number | undefined;
   private rangesByOwner: ReadonlyMap<NodeId, readonly number[]> | undefined;
+  /** The last key whose range was asked for. One step asks about the same key several times. */
+  private lastKey: string | undefined;
+  private lastRange = 0;
 
   /** `before` is the previous ring, whose cached results are reused where they still hold. */
   constructor(state: RingState, n: number, before?: Ring) {
@@ -92,7 +95,11 @@ export class Ring {
   // From a key to its nodes (sections 4.2 and 4.3) ------------------------------------------------
 
   rangeOfKey(key: string): number {
-    return this.rangeAt(positionOf(key));
+    if (key !== this.lastKey) {
+      this.lastRange = this.rangeAt(positionOf(key));
+      this.lastKey = key;
+    }
+    return this.lastRange;
   }
 
   rangeAt(position: Position): number {
