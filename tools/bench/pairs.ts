@@ -4,13 +4,13 @@
  *
  *     deno run -A --cached-only tools/bench/pairs.ts OTHER_CHECKOUT [--pairs 5]
  *         [--only simulate,fuzz,put,overwrite,get] [--rounds 7] [--warm-up 120000] [--keys 2000]
- *         [--multiplex this|both]
+ *         [--value-bytes 100] [--clients 64] [--multiplex this|both]
  *
  * For `simulate` and `fuzz`, which need 0.3.0 or later, the figure is the duration of the whole
  * command, divided by its events or seeds. For requests it is the CPU time of three nodes per
  * operation, under the load of `bench` and after a warm-up. `--keys` is the number of keys that are
  * read and overwritten. With too few, clients write the same key concurrently, and the run fails on
- * siblings.
+ * siblings. Each load is measured with `--clients` concurrent clients, and with one.
  *
  * Requests are also compared by their rate, and by the peak memory of the largest node. After the
  * warm-up both clusters have the same keys; at the end the faster one has more. `--multiplex` says
@@ -35,8 +35,8 @@ interface Figure {
   readonly value: number;
 }
 
-const NUMBERS = ["pairs", "rounds", "warm-up", "keys"] as const;
-const LOAD = { clients: [64, 1], valueBytes: [100], durationMs: 400, workers: 1 };
+const NUMBERS = ["pairs", "rounds", "warm-up", "keys", "value-bytes", "clients"] as const;
+const LOAD = { durationMs: 400, workers: 1 };
 
 async function start(checkout: string, isBatched: boolean): Promise<BenchedSystem> {
   await bundledNode(checkout);
@@ -121,6 +121,8 @@ if (import.meta.main) {
       rounds: { type: "string", default: "7" },
       "warm-up": { type: "string", default: "120000" },
       keys: { type: "string", default: "2000" },
+      "value-bytes": { type: "string", default: "100" },
+      clients: { type: "string", default: "64" },
     },
   });
   if (positionals.length !== 1) throw new Error("Name the directory of the other checkout");
@@ -132,11 +134,12 @@ if (import.meta.main) {
   }
   const batched = checkouts.slice(0, batchedCount);
   const only = chosen(values.only, [...SIMULATIONS.keys(), ...OPERATIONS]);
-  const [pairs = 0, rounds = 0, warmUp = 0, keys = 0] = NUMBERS.map((name) =>
+  const [pairs = 0, rounds = 0, warmUp = 0, keys = 0, bytes = 0, most = 0] = NUMBERS.map((name) =>
     countOf(name, values[name])
   );
   const operations = OPERATIONS.filter((operation) => only.includes(operation));
-  const load = { ...LOAD, operations, rounds, warmUp, keys };
+  const clients = most === 1 ? [1] : [most, 1];
+  const load = { ...LOAD, operations, clients, valueBytes: [bytes], rounds, warmUp, keys };
   const figures: Figure[] = [];
   for (let pair = 0; pair < pairs; pair++) {
     console.error(`Pair ${pair + 1} of ${pairs}`);
