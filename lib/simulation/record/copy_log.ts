@@ -263,16 +263,14 @@ export class CopyLog {
   }
 
   /**
-   * Logs that the node itself has removed its record. `change` is null if enough other nodes have
-   * the same values.
+   * Logs that the node itself has removed its record. `change` is null if the node is an owner, or
+   * if enough other nodes have the same values.
    */
   onRemoved(node: NodeId, key: string, at: number, change: CopyChange | null): void {
     this.endKeeping(node, key, at);
     this.touch(node, key, () => false, at);
     this.everywhere.delete(key);
-    // An owner's removal is never an early drop, because an owner removes only tombstones that all
-    // members have agreed on.
-    if (change === null || change.owners.includes(node)) return;
+    if (change === null) return;
     for (const [write, w] of change.writes) {
       const holders = holdersOf(write, change);
       // An owner may lose its copy just after confirming it. So the drop is early only if more

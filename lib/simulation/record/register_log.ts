@@ -63,6 +63,8 @@ export class RegisterLog {
   /** The first register on any disk that gave a range other owners than it had. */
   firstMove: LoggedRegister | undefined = undefined;
   private readonly byEpoch = new Map<number, LoggedRegister[]>();
+  /** Caches the results of `registersAt`. Only `add` changes the log, and it empties the cache. */
+  private readonly byPosition = new Map<Position, readonly LoggedRegister[]>();
   /**
    * Every promise that a node has made to a peer to stop serving a range under an epoch. The
    * promise binds the node even after it gets a new disk.
@@ -131,6 +133,7 @@ export class RegisterLog {
       this.conflicts.push({ first, second: register });
     }
     others.push(register);
+    this.byPosition.clear();
     if (register.owners.join() !== register.basis.join()) this.firstMove ??= register;
   }
 
@@ -149,6 +152,10 @@ export class RegisterLog {
       );
       return { before, owners, senders, node, at, receiver };
     });
+  }
+
+  ownersAt(position: Position, at: number): readonly NodeId[] {
+    return this.ownersDuring(position, at, at).at(-1) ?? [];
   }
 
   /**
@@ -171,15 +178,21 @@ export class RegisterLog {
   during(position: Position, from: number, until: number): readonly RangeRegister[] {
     const { initialRing } = this;
     if (this.byEpoch.size === 0 || initialRing === null) return [];
-    const epochs = [...this.byEpoch.keys()].sort((a, b) => a - b);
-    const all = epochs.flatMap((epoch) =>
-      (this.byEpoch.get(epoch) ?? []).filter(({ start, end, at }) =>
-        at <= until && isWithin(position, start, end)
-      )
-    );
+    const all = this.registersAt(position).filter(({ at }) => at <= until);
     const last = all.findLastIndex(({ at }) => at <= from);
     if (all.length === 0 || last >= 0) return all.slice(last);
     return [initialRing.register(initialRing.rangeAt(position)), ...all];
+  }
+
+  /** Returns all logged registers that cover the position, in the order of their epochs. */
+  private registersAt(position: Position): readonly LoggedRegister[] {
+    const known = this.byPosition.get(position);
+    if (known !== undefined) return known;
+    const registers = [...this.byEpoch.values()]
+      .flatMap((ofEpoch) => ofEpoch.filter(({ start, end }) => isWithin(position, start, end)))
+      .sort((a, b) => a.epoch - b.epoch);
+    this.byPosition.set(position, registers);
+    return registers;
   }
 }
 

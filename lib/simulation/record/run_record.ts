@@ -242,22 +242,27 @@ export class RunRecord implements Witness {
     const lost = this.take(node, key);
     if (lost === undefined) return;
     this.copiesRemoved++;
-    this.endings.onChanged(this.idOf(node), lost, undefined, at);
+    const id = this.idOf(node);
+    this.endings.onChanged(id, lost, undefined, at);
     const { writes } = lost.descent;
     // Usually N other nodes have the same values. The removal is then harmless, and the key's long
     // history need not be read.
     const equal = [...this.holdings.get(key)?.values() ?? []].filter(({ descent }) =>
-      writes.every((id) => id !== undefined && descent.writes.includes(id))
+      writes.every((write) => write !== undefined && descent.writes.includes(write))
     );
     const isSpare = equal.length >= (this.registers.initialRing?.n ?? 0);
-    const change = isSpare ? null : this.changeOf(node, key, lost, at);
-    this.copies.onRemoved(this.idOf(node), key, at, change);
-    if (this.expiries.wasHandedOver(this.idOf(node), key)) return;
-    if (change?.owners.includes(change.node) && writes.every((id) => id === undefined)) {
-      for (const write of change.writes.keys()) this.copies.reaped.add(write);
-      this.copies.onReaped(change.node, key, at);
-      this.expiries.onRemoved(change.node, key, lost.siblings, at);
-      this.endings.onReaped(change.node, change.writes.keys(), at);
+    // An owner's removal is never an early drop, because an owner removes only tombstones that all
+    // members have agreed on.
+    const isOwner = this.registers.ownersAt(positionOf(key), at).includes(id);
+    const change = isSpare || isOwner ? null : this.changeOf(node, key, lost, at);
+    this.copies.onRemoved(id, key, at, change);
+    if (this.expiries.wasHandedOver(id, key)) return;
+    if (isOwner && writes.every((write) => write === undefined)) {
+      const deleted = effectsOf(lost, this.history);
+      for (const write of deleted) this.copies.reaped.add(write);
+      this.copies.onReaped(id, key, at);
+      this.expiries.onRemoved(id, key, lost.siblings, at);
+      this.endings.onReaped(id, deleted, at);
     }
   }
 
@@ -279,7 +284,7 @@ export class RunRecord implements Witness {
 
   private changeOf(node: number, key: string, lost: Holding, at: number): CopyChange {
     const position = positionOf(key);
-    const owners = this.registers.ownersDuring(position, at, at).at(-1) ?? [];
+    const owners = this.registers.ownersAt(position, at);
     const quorumOf = ({ options: { w }, startedAt }: Operation): number =>
       Math.min(
         w,
