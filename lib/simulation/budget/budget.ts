@@ -102,9 +102,9 @@ export class Budget {
     let beyond = 0;
     for (const operation of operations) {
       const { id, kind, key, startedAt } = operation;
-      const atRisk = this.overrunsAt(positionOf(key), key).flatMap((each) =>
-        firstWrites.get(each) ?? []
-      );
+      const overruns = this.overrunsAt(positionOf(key), key);
+      if (overruns.length === 0 && !excused.has(operation)) continue;
+      const atRisk = overruns.flatMap((each) => firstWrites.get(each) ?? []);
       const staleRead = { key, about: kind === "get" ? [id, ...atRisk] : [id], since: startedAt };
       const atOwnNodes = this.excusesOf("quorum-reads", staleRead);
       // Any node may answer a later read of a write. So an overrun at another node counts too, if

@@ -73,7 +73,8 @@ export class News {
   readonly unnoticedRollbacks: readonly (Period & LogEntry)[];
   private readonly saveOutages: readonly NodePeriod[];
   /**
-   * Caches facts about the membership by their sources, and facts about disks by their rollback.
+   * Caches facts about the membership and about eras by their sources, and facts about disks by
+   * their rollback.
    */
   private readonly facts = new Map<LogEntry | string, Fact>();
   private readonly byKind: Map<Kind, LogEntry[]>;
@@ -132,7 +133,7 @@ export class News {
    * sources. The result is cached, because all keys of a range need the same facts.
    */
   membershipFact(sources: readonly Source[]): Fact {
-    const name = sources.map(({ node, at }) => `${node} ${at}`).join();
+    const name = nameOf(sources);
     // A membership notice may carry only the latest change. So it need not bring the fact to a node
     // whose disk was swapped after the fact arose.
     const mayLackFact = ({ kind, node, at }: LogEntry): boolean =>
@@ -149,10 +150,13 @@ export class News {
    * messages of former members, which adopt no eras.
    */
   eraFact(sources: readonly Source[], skipped: readonly Kind[] = ["notice"]): Fact {
-    return this.spread(
+    const name = `era without ${skipped.join()}: ${nameOf(sources)}`;
+    const fact = this.facts.get(name) ?? this.spread(
       sources,
       (entry) => skipped.includes(entry.kind) || isSentDuring(this.absences, entry),
     );
+    this.facts.set(name, fact);
+    return fact;
   }
 
   /**
@@ -374,6 +378,10 @@ export class News {
       era.isKnownTo(node, time) && !isDuring(this.saveOutages, node, time);
     return canSaveEra(Math.max(0, at - usOf(config.patienceMs))) && canSaveEra(at - 1);
   }
+}
+
+function nameOf(sources: readonly Source[]): string {
+  return sources.map(({ node, at }) => `${node} ${at}`).join();
 }
 
 /**

@@ -96,7 +96,8 @@ export function steadyOwners(
  * A gap is left out if a correct node could have finished its refill without getting the write.
  */
 export function gapsDuring(key: string, from: number, until: number, evidence: Evidence): Gap[] {
-  return (evidence.record.copies.gaps.get(key) ?? []).filter((gap) => {
+  const { copies, registers } = evidence.record;
+  return (copies.gaps.get(key) ?? []).filter((gap) => {
     const { touchedAt = Infinity, write } = gap;
     // A node may serve a damaged record correctly from its cache, and otherwise fails the read. So
     // such a gap counts only from the moment at which the record is replaced.
@@ -104,8 +105,8 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
     const hasRecord = touchedAt <= until || gap.how === "restored";
     if (hasRecord && mayBeDeleted(evidence.history.get(write), until, evidence)) return false;
     // A node that has not heard of a move repairs a damaged record from the earlier owners.
-    const moves = evidence.record.registers.changesAfter(positionOf(key), 0);
-    const move = gap.how === "damaged" ? moves.findLast(({ at }) => at <= gap.from) : undefined;
+    const moves = gap.how === "damaged" ? registers.changesAfter(positionOf(key), 0) : [];
+    const move = moves.findLast(({ at }) => at <= gap.from);
     if (move !== undefined && !evidence.news.membershipFact([move]).isKnownTo(gap.node, gap.from)) {
       return false;
     }

@@ -99,6 +99,7 @@ export function unjustifiedAnswer(
     const message = `was absent by the word of ${sure.join(", ")}, none of them an owner`;
     return hasAnyOwner(key, full, evidence) ? { message, isDueToFullOwner: true } : { message };
   }
+  if (!isLost) return null;
   // A node that holds a hint for the delete may since have become an owner without hearing of it,
   // so it is still treated as a stand-in.
   const holders = evidence.writes.get(key)?.deletes.flatMap(({ hints }) =>
@@ -106,7 +107,7 @@ export function unjustifiedAnswer(
   );
   const isStandIn = (id: string): boolean => !owners.includes(id) || holders?.includes(id) === true;
   if (read.options.sloppy && isDeleted && acks.every(isStandIn)) return null;
-  return isLost ? { message: "was absent, but its range was lost", rule: "lost-range" } : null;
+  return { message: "was absent, but its range was lost", rule: "lost-range" };
 }
 
 /**
