@@ -20,23 +20,34 @@ interface Collection {
 export function collectionsOf(replica: Replica): Collection[] {
   const found: Collection[] = [];
   const seen = new Set<object>();
-  const visit = (value: unknown, where: string): void => {
-    if (typeof value !== "object" || value === null || seen.has(value)) return;
+  const visitAll = (items: readonly unknown[], where: string): void => {
+    for (const each of items.filter(isObject)) visit(each, where);
+  };
+  const visit = (value: object, where: string): void => {
+    if (seen.has(value)) return;
     seen.add(value);
     if (value instanceof Membership || value instanceof Ring || ArrayBuffer.isView(value)) return;
     if (value instanceof Map || value instanceof Set) {
       found.push({ where, size: value.size, has: (key) => value.has(key) });
-      for (const each of value.values()) visit(each, where);
+      for (const each of value.values()) if (isObject(each)) visit(each, where);
     } else if (Array.isArray(value)) {
       found.push({ where, size: value.length, has: () => false });
-      for (const each of value) visit(each, where);
+      visitAll(value, where);
     } else if (value instanceof IdTable || value instanceof EventQueue) {
       // The arrays inside keep their room after a burst, so only the entries are counted.
       found.push({ where, size: value.size, has: () => false });
-      const items = value instanceof IdTable ? [...value.entries()] : value.waiting();
-      for (const each of items) visit(each, where);
-    } else for (const [name, each] of Object.entries(value)) visit(each, `${where}.${name}`);
+      visitAll(value instanceof IdTable ? [...value.entries()] : value.waiting(), where);
+    } else {
+      for (const name in value) {
+        const each = value[name as keyof object];
+        if (isObject(each)) visit(each, `${where}.${name}`);
+      }
+    }
   };
   visit(replica, replica.self);
   return found;
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
 }
