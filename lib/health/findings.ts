@@ -270,6 +270,7 @@ const SILENCES = {
   "certificate-expired": "has an expired certificate",
   "certificate-not-yet-valid": "has a certificate that is not valid yet",
 } as const;
+const PREDICATES = Object.entries({ ...SILENCES, ...CONDITIONS }) as [FindingCode, string][];
 
 /** Returns a cause for each condition that some members are in, with those members. */
 function conditions(situation: Situation): Cause[] {
@@ -284,8 +285,7 @@ function conditions(situation: Situation): Cause[] {
     return conditionOf(report) ?? (isBehind ? "recovering" : null);
   };
   const coded = [...members.keys()].map((id) => [id, codeOf(id)] as const);
-  const predicates = Object.entries({ ...SILENCES, ...CONDITIONS }) as [FindingCode, string][];
-  return predicates.flatMap(([code, predicate]) => {
+  return PREDICATES.flatMap(([code, predicate]) => {
     const nodes = coded.filter(([, own]) => own === code).map(([id]) => id);
     if (nodes.length === 0) return [];
     const unaware = nodes.filter((id) => code === "not-ready" && members.get(id)?.ready);
@@ -402,6 +402,7 @@ function cuts(situation: Situation): Diagnosis[] {
 
 function keyLimits(situation: Situation): Diagnosis[] {
   const reported = situation.warnings(["keys-at-limit"]);
+  if (reported.length === 0) return [];
   const nodes = reported.map(([id]) => id);
   const share = shareOf(ownedBy(nodes, situation.view));
   const text = sentences(
@@ -409,7 +410,7 @@ function keyLimits(situation: Situation): Diagnosis[] {
       `${clauseAbout(nodes, "has reached its limit")}.`,
     ...quotes(reported),
   );
-  return present(nodes.length > 0 && { code: "keys-at-limit", nodes, share, text, grave: true });
+  return [{ code: "keys-at-limit", nodes, share, text, grave: true }];
 }
 
 function warnings(situation: Situation): Diagnosis[] {
@@ -422,11 +423,10 @@ function warnings(situation: Situation): Diagnosis[] {
   };
   return [...GRAVE, ...NOT_GRAVE].flatMap((code) => {
     const reported = situation.warnings([code]).filter(([id]) => !explained[code]?.includes(id));
+    if (reported.length === 0) return [];
     const nodes = [...new Set(reported.map(([id]) => id))];
     const text = sentences(...quotes(reported));
-    return present(
-      nodes.length > 0 && { code, nodes, share: 0, text, grave: GRAVE.includes(code) },
-    );
+    return [{ code, nodes, share: 0, text, grave: GRAVE.includes(code) }];
   });
 }
 

@@ -78,12 +78,17 @@ export interface RangeView {
   readonly primaries: readonly NodeId[];
 }
 
-export function rangeViewsOf(ring: Ring): RangeView[] {
-  return Array.from(ring.ranges, (range) => ({
+/** Caches the results of `rangeViewsOf`. A ring never changes. */
+const rangeViews = new WeakMap<Ring, readonly RangeView[]>();
+
+export function rangeViewsOf(ring: Ring): readonly RangeView[] {
+  const views = rangeViews.get(ring) ?? Array.from(ring.ranges, (range) => ({
     start: ring.range(range).start,
     share: ring.shareOf(range),
     primaries: ring.primaries(range),
   }));
+  rangeViews.set(ring, views);
+  return views;
 }
 
 export interface ClusterView {
@@ -109,15 +114,16 @@ export interface Loss {
 
 export function lossOf({ ranges, members }: ClusterView): Loss {
   const lacks = lackingIn(members);
+  const serves = (id: NodeId): boolean => servesAsMember(members.get(id) ?? null);
   const lost = ranges.filter(({ start, primaries }) => {
+    if (primaries.some((id) => serves(id) && !lacks(id, start))) return false;
     // An owner that is not a member any more was removed, and its data went with it.
     const owners = primaries.filter((id) => members.has(id));
-    const answering = owners.filter((id) => servesAsMember(members.get(id) ?? null));
+    const answering = owners.filter(serves);
     // An owner whose recovery has ended has already asked the other owners, so its report also
     // covers owners that do not answer now.
-    const areAllKnown = answering.length === owners.length ||
+    return answering.length === owners.length ||
       answering.some((id) => members.get(id)?.recovery.status === "settled");
-    return areAllKnown && answering.every((id) => lacks(id, start));
   });
   const owners = new Set(lost.flatMap(({ primaries }) => primaries));
   return {

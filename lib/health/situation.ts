@@ -79,8 +79,15 @@ export class Situation {
    * For each member that answers but has cut links, the answering members that it does not reach.
    */
   readonly cuts: ReadonlyMap<NodeId, readonly NodeId[]>;
+  /** The members' warnings. A code that this release does not know is given as "unknown". */
+  private readonly warned: readonly { id: NodeId; code: string; text: string }[];
 
   constructor(readonly view: ClusterView, readonly asker: Asker) {
+    this.warned = [...view.members].flatMap(([id, report]) =>
+      (report?.warningCodes ?? []).map((code, i) => (
+        { id, code: isKnown(code) ? code : "unknown", text: report?.warnings?.[i] ?? code }
+      ))
+    );
     this.losses = lossesOf(view);
     const linked = [...view.members].filter(([, each]) =>
       !EXPLAINING_CUTS.includes(conditionOf(each))
@@ -134,14 +141,8 @@ export class Situation {
    * all members.
    */
   warnings(codes: readonly string[], ids?: readonly NodeId[]): [id: NodeId, text: string][] {
-    return [...this.view.members].filter(([id]) => ids?.includes(id) !== false)
-      .flatMap(([id, report]) =>
-        (report?.warningCodes ?? []).flatMap((code, i): [NodeId, string][] =>
-          codes.includes(isKnown(code) ? code : "unknown")
-            ? [[id, report?.warnings?.[i] ?? code]]
-            : []
-        )
-      );
+    return this.warned.filter(({ id, code }) => codes.includes(code) && ids?.includes(id) !== false)
+      .map(({ id, text }) => [id, text]);
   }
 
   /**
