@@ -151,6 +151,8 @@ export class MerkleTree {
 
   /** Returns a span of the ring that covers the leaves `first` to `last`, with a small margin. */
   rangeOf(first: number, last: number): { readonly from: Position; readonly to: Position } {
+    const isWhole = first === 0 && last === this.leaves - 1;
+    if (isWhole) return { from: this.range.start, to: this.range.end };
     const start = BigInt(`0x${this.range.start}`);
     const whole = 1n << 128n;
     const length = (BigInt(`0x${this.range.end}`) - start + whole) % whole || whole;
@@ -168,15 +170,22 @@ export class MerkleTree {
     return hex(this.words[at] as number) + hex(this.words[at + 1] as number);
   }
 
-  /** Returns the leaves from `first` to `last` whose hash is not zero, in ascending order. */
+  /**
+   * Returns the leaves from `first` to `last` whose hash is not zero, in ascending order. As in an
+   * exchange, a parent whose hash is zero counts as empty, so most of a sparse tree is not read.
+   */
   filledLeaves(first = 0, last = this.leaves - 1): number[] {
-    const { words } = this;
+    const { words, bits } = this;
     if (words === null) return [];
-    const start = this.wordOf(this.depth, 0);
+    const parents = this.wordOf(this.depth - 1, 0);
+    const leaves = this.wordOf(this.depth, 0);
     const found: number[] = [];
-    for (let leaf = first; leaf <= last; leaf++) {
-      const at = start + 2 * leaf;
-      if (words[at] !== 0 || words[at + 1] !== 0) found.push(leaf);
+    for (let parent = first >> bits; parent <= last >> bits; parent++) {
+      if (isZero(words, parents + 2 * parent)) continue;
+      const end = Math.min(last + 1, (parent + 1) << bits);
+      for (let leaf = Math.max(first, parent << bits); leaf < end; leaf++) {
+        if (!isZero(words, leaves + 2 * leaf)) found.push(leaf);
+      }
     }
     return found;
   }
@@ -207,6 +216,11 @@ export class MerkleTree {
       return hash === NOTHING ? "" : hash;
     });
   }
+}
+
+/** True if the hash that begins at the index `at` of a tree's words is zero. */
+function isZero(words: Int32Array, at: number): boolean {
+  return words[at] === 0 && words[at + 1] === 0;
 }
 
 /**
