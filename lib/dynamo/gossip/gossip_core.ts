@@ -94,7 +94,9 @@ export class GossipCore {
   /** A cache of the states, sorted by id; null after a state was added, removed or replaced. */
   private sorted: readonly KeptState[] | null = null;
   /** The XOR of the digests of all gossip states, each taken without `heartbeat` and `writes`. */
-  private fingerprint: Digest64 = { high: 0, low: 0 };
+  private sum: Digest64 = { high: 0, low: 0 };
+  /** `sum` as the text that each round sends. */
+  private fingerprint = "";
   private factor = 1;
   private hasChanged = false;
 
@@ -174,7 +176,8 @@ export class GossipCore {
   /** Adds a state to the fingerprint or removes it. With XOR, both are the same operation. */
   private toggle(state: NodeState): void {
     const { high, low } = digest64(JSON.stringify(lineOf({ ...state, heartbeat: 0, writes: 0 })));
-    this.fingerprint = { high: this.fingerprint.high ^ high, low: this.fingerprint.low ^ low };
+    this.sum = { high: this.sum.high ^ high, low: this.sum.low ^ low };
+    this.fingerprint = hex(this.sum.high) + hex(this.sum.low);
     this.sorted = null;
   }
 
@@ -190,8 +193,7 @@ export class GossipCore {
     const states = this.inOrder();
     const counts: number[] = [];
     for (const { heartbeat, writes } of states) counts.push(heartbeat, writes);
-    const { high, low } = this.fingerprint;
-    return { states, counts, fingerprint: hex(high) + hex(low) };
+    return { states, counts, fingerprint: this.fingerprint };
   }
 
   digest(): Digest {

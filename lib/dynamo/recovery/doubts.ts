@@ -76,7 +76,7 @@ export class Doubts {
 
   /** The disks that are named in open reports of possible data loss and have not come back. */
   get missing(): MissingDisk[] {
-    return distinct([...this.open.values()].flatMap(missingOf));
+    return this.open.size === 0 ? [] : distinct([...this.open.values()].flatMap(missingOf));
   }
 
   /** Returns the sorted starts of the ring's ranges that overlap a possible loss of writes. */

@@ -43,10 +43,11 @@ export class ExchangeTurns {
 
   private comparable(peers: readonly NodeId[]): NodeId[] {
     const { trees, ring, liveness } = this.node;
-    const owners = new Set<NodeId>();
+    const unrelated = new Set(peers);
     for (const range of peers.length === 0 ? [] : trees.ranges) {
-      for (const owner of ring.primaries(range)) owners.add(owner);
+      for (const owner of ring.primaries(range)) unrelated.delete(owner);
+      if (unrelated.size === 0) break;
     }
-    return peers.filter((peer) => owners.has(peer) && liveness.isUp(peer));
+    return peers.filter((peer) => !unrelated.has(peer) && liveness.isUp(peer));
   }
 }
