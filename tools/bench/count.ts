@@ -2,11 +2,11 @@
  * Counts the CPU instructions that one operation takes, in this checkout and in another one:
  *
  *     deno run -A --cached-only tools/bench/count.ts [OTHER_CHECKOUT]
- *         [--only simulate,fuzz,requests,batches]
+ *         [--only simulate,fuzz,steady,idle,requests,batches]
  *
  * Timings vary by 10% between runs, but these counts vary by less than 1%, even on a busy machine.
- * The tool needs Linux, valgrind, `deno task fetch`, and a core for each checkout. It takes about a
- * quarter of an hour. Batches are not counted in a checkout without `POST /kv`.
+ * The tool needs Linux, valgrind, `deno task fetch`, and a core for each checkout. It takes about
+ * half an hour. Batches are not counted in a checkout without `POST /kv`.
  *
  * - A count excludes start-up. For a simulation it is the difference between a long and a short
  *   run, and requests are counted after a warm-up. A count also excludes the kernel, and time spent

@@ -3,11 +3,11 @@
  * load on the machine affects both alike:
  *
  *     deno run -A --cached-only tools/bench/pairs.ts OTHER_CHECKOUT [--pairs 5]
- *         [--only simulate,fuzz,put,overwrite,get] [--rounds 7] [--warm-up 120000] [--keys 2000]
- *         [--value-bytes 100] [--clients 64] [--multiplex this|both]
+ *         [--only simulate,fuzz,steady,idle,put,overwrite,get] [--rounds 7] [--warm-up 120000]
+ *         [--keys 2000] [--value-bytes 100] [--clients 64] [--multiplex this|both]
  *
- * For `simulate` and `fuzz`, which need 0.3.0 or later, the figure is the duration of the whole
- * command, divided by its events or seeds. For requests it is the CPU time of three nodes per
+ * For the simulator's workloads (`simulations.ts`), the figure is the duration of the whole
+ * command, divided by its units of work. For requests it is the CPU time of three nodes per
  * operation, under the load of `bench` and after a warm-up. `--keys` is the number of keys that are
  * read and overwritten. With too few, clients write the same key concurrently, and the run fails on
  * siblings. Each load is measured with `--clients` concurrent clients, and with one.

@@ -1,7 +1,11 @@
-/** The simulator's two workloads, as commands that run in any checkout from 0.3.0 on. */
+/**
+ * The simulator's workloads, as commands that run in any checkout from 0.3.0 on. `steady` and
+ * `idle` need a checkout that has `fuzz --steady`.
+ */
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { onStopSignal } from "../../cli/bench/stop_signal.ts";
+import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 
 /**
  * The length of a run. Instruction counts subtract a `short` run, by whose end V8 has compiled most
@@ -44,6 +48,33 @@ export const SIMULATIONS: ReadonlyMap<string, Simulation> = new Map<string, Simu
       const copy = join(directory, "cart.mjs");
       Deno.writeTextFileSync(copy, example.replace("dynamo-simulator/simulation", simulator));
       return ["--config", "deno.json", copy, `${size}`];
+    },
+    unitsIn: (_, size) => size,
+  }],
+  ["steady", {
+    unit: "steady seed",
+    sizes: { short: 1, long: 2, timed: 6 },
+    v8Flags: ["--max-semi-space-size=64"],
+    argumentsOf: (_, size, directory) => [
+      "cli/fuzz.ts",
+      "--steady",
+      "--workers=1",
+      `--seeds=${size}`,
+      `--out=${directory}`,
+    ],
+    unitsIn: (_, size) => size,
+  }],
+  ["idle", {
+    unit: "virtual hour of five idle nodes",
+    sizes: { short: 1, long: 2, timed: 8 },
+    v8Flags: ["--max-semi-space-size=64", "--initial-old-space-size=256"],
+    argumentsOf(_, size, directory) {
+      // A scenario's own defaults turn the background work off, so those of a real node are given.
+      const scenario = { nodes: 5, config: clusterConfig({}), workload: { operations: 10 } };
+      const file = join(directory, "idle.json");
+      const length = { durationMs: size * 3_600_000, endWhenIdle: false };
+      Deno.writeTextFileSync(file, JSON.stringify({ ...scenario, ...length }));
+      return ["cli/simulate.ts", "--replay", file];
     },
     unitsIn: (_, size) => size,
   }],
