@@ -301,5 +301,5 @@ function shapeOf(ring: Ring, self: NodeId): Shape {
   const { ranges = 0, share = 0 } = shares[self] ?? {};
   const most = Math.max(...Object.values(shares).map((each) => each.share));
   const largest = ranges === 0 ? 1 : most / share;
-  return { ring, ranges, coOwners: ring.coOwnersOf(self).sort(), largest };
+  return { ring, ranges, coOwners: ring.coOwnersOf(self).toSorted(), largest };
 }

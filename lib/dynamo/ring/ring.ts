@@ -59,6 +59,7 @@ export class Ring {
   private cachedGrid: string | undefined;
   private cachedHolders: number | undefined;
   private rangesByOwner: ReadonlyMap<NodeId, readonly number[]> | undefined;
+  private readonly coOwnersByNode = new Map<NodeId, readonly NodeId[]>();
   /** The last key whose range was asked for. One step asks about the same key several times. */
   private lastKey: string | undefined;
   private lastRange = 0;
@@ -211,9 +212,13 @@ export class Ring {
   }
 
   /** Returns the other owners of the node's ranges. */
-  coOwnersOf(node: NodeId): NodeId[] {
+  coOwnersOf(node: NodeId): readonly NodeId[] {
+    const known = this.coOwnersByNode.get(node);
+    if (known !== undefined) return known;
     const owners = new Set(this.rangesOf(node).flatMap((range) => this.primaries(range)));
-    return [...owners].filter((id) => id !== node);
+    const others = [...owners].filter((id) => id !== node);
+    this.coOwnersByNode.set(node, others);
+    return others;
   }
 
   range(index: number): Range {
