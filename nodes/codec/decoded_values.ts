@@ -24,7 +24,8 @@ export function isLargeValue(base64: string | null): base64 is string {
  */
 export function decodedValue(base64: string): Uint8Array<ArrayBuffer> {
   if (base64.length >= LARGE_CHARACTERS_MIN) return Uint8Array.fromBase64(base64);
-  // Decoding stops without an error when the room is full, so a byte is left over.
+  // `setFromBase64` stops without an error once its array is full, and would miss invalid text
+  // after that point. So the array has one byte more than the text can fill.
   const room = slab.take(Math.ceil(base64.length / 4 * 3) + 1);
   return room.subarray(0, room.setFromBase64(base64).written);
 }

@@ -4,7 +4,7 @@
  *     deno run -A --cached-only tools/bench/count.ts [OTHER_CHECKOUT]
  *         [--only simulate,fuzz,steady,idle,requests,batches]
  *
- * Timings vary by 10% between runs, but these counts vary by less than 1%, even on a busy machine.
+ * These counts vary far less than timings do; docs/performance.md says by how much.
  * The tool needs Linux, valgrind, `deno task fetch`, and a core for each checkout. It takes about
  * half an hour. Batches are not counted in a checkout without `POST /kv`.
  *
