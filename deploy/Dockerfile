@@ -1,9 +1,9 @@
-# In a clone: docker build --file deploy/Dockerfile --tag dynamo-simulator:0.7.0 .
+# In a clone: docker build --file deploy/Dockerfile --tag dynamo-simulator:0.8.0 .
 # Deno needs glibc, so Alpine does not work.
 FROM node:26-bookworm-slim AS build
 WORKDIR /src
 COPY . .
-RUN npm pack && npm install --global --prefix /opt/dynamo --no-audit ./dynamo-simulator-0.7.0.tgz
+RUN npm pack && npm install --global --prefix /opt/dynamo --no-audit ./dynamo-simulator-0.8.0.tgz
 
 FROM node:26-bookworm-slim
 COPY --from=build /opt/dynamo /opt/dynamo

@@ -2,7 +2,7 @@
 name: dynamo
 
 x-node: &node
-  image: dynamo-simulator:0.7.0
+  image: dynamo-simulator:0.8.0
   pull_policy: never
   environment:
     DYNAMO_PEERS: n1=http://n1:9101,n2=http://n2:9101,n3=http://n3:9101

@@ -47,7 +47,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: sweep
-          image: dynamo-simulator:0.7.0
+          image: dynamo-simulator:0.8.0
           args:
             - experiment
             - run

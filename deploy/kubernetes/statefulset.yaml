@@ -47,7 +47,7 @@ spec:
               app.kubernetes.io/name: dynamo
       containers:
         - name: node
-          image: dynamo-simulator:0.7.0
+          image: dynamo-simulator:0.8.0
           args: [node, --log-format, json]
           env:
             - name: NAMESPACE
