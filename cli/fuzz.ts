@@ -5,7 +5,6 @@
  * run.
  */
 import { Option } from "commander";
-import { withDeprecatedFields } from "../lib/deprecated_names.ts";
 import { READ_FANOUTS } from "../lib/dynamo/types/config.ts";
 import {
   addOutcome,
@@ -230,7 +229,6 @@ function report({ sweep, summary, realMs }: FuzzRun, flags: Flags): void {
     const seedsPerSecond = summary.seeds / realMs * 1_000;
     print(JSON.stringify({
       ...summary,
-      sometimes: withDeprecatedFields(summary.sometimes),
       realMs: Math.round(realMs),
       seedsPerSecond,
       explanations: explanations.map(({ files }) => files),

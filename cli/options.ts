@@ -6,10 +6,8 @@
  * all commands that start or simulate one.
  */
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
-import { DEPRECATED_SETTING_FLAGS } from "../lib/deprecated_names.ts";
 import type { ConfigError } from "../lib/dynamo/types/config.ts";
 import {
-  type ClusterSetting,
   CONFIG_SETTINGS,
   flagOf,
   LAUNCH_ABOUT,
@@ -74,15 +72,7 @@ export function clusterFlags(
       .argParser(integer(1, NODES_MAX)),
   );
   add("Cluster", new Option("--name <name>", `the cluster's name ${usual("random")}`));
-  for (const setting of CONFIG_SETTINGS) {
-    add(setting.group, settingOption(setting));
-    const deprecated = DEPRECATED_SETTING_FLAGS[setting.name];
-    if (deprecated === undefined) continue;
-    command.addOption(
-      settingOption({ ...setting, name: deprecated as ClusterSetting["name"] }).hideHelp()
-        .conflicts(setting.name),
-    );
-  }
+  for (const setting of CONFIG_SETTINGS) add(setting.group, settingOption(setting));
   add(
     "Ring",
     new Option("--weights <list>", LAUNCH_ABOUT.weights).argParser(positives(WEIGHT_MAX)),
@@ -100,8 +90,7 @@ export function initialConfigOptions(flags: ClusterFlags): InitialConfigOptions 
   const { nodes, name, weights, zones, seed } = flags;
   const values = flags as Readonly<Record<string, unknown>>;
   const config = CONFIG_SETTINGS.map((setting) => {
-    const value = values[setting.name] ??
-      values[DEPRECATED_SETTING_FLAGS[setting.name] ?? setting.name];
+    const value = values[setting.name];
     const isText = setting.input.kind === "flag" && value !== undefined;
     return [setting.name, isText ? value === "true" : value];
   });

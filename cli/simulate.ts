@@ -4,7 +4,6 @@
  * machine.
  */
 import { Option } from "commander";
-import { withDeprecatedFields } from "../lib/deprecated_names.ts";
 import { type ClusterConfig, clusterConfig, ConfigError } from "../lib/dynamo/types/config.ts";
 import type { CurveOptions } from "../lib/readers/curve_csv.ts";
 import { FAULT_KINDS } from "../lib/faults/fault_table.ts";
@@ -275,12 +274,7 @@ async function main(): Promise<void> {
   if (flags.save !== undefined) writeTo("save", flags.save, formatScenario(scenario));
   const { result, realMs, figures } = run(scenario, flags);
   const text = flags.json === true
-    ? JSON.stringify({
-      ...result,
-      sometimes: withDeprecatedFields(result.sometimes),
-      figures,
-      realMs: Math.round(realMs),
-    })
+    ? JSON.stringify({ ...result, figures, realMs: Math.round(realMs) })
     : describeRun(scenario, result, realMs, figures);
   writeAll(Deno.stdout, `${text}\n`);
   Deno.exit(result.ok ? 0 : 1);

@@ -4,7 +4,6 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { LOSS_MAX } from "../../lib/config/cluster_fits.ts";
 import { CONFIG_SETTINGS, flagOf, LAUNCH_ABOUT } from "../../lib/config/cluster_settings.ts";
-import { DEPRECATED_NODE_FLAGS } from "../../lib/deprecated_names.ts";
 import {
   clusterConfig,
   fixedPart,
@@ -189,8 +188,6 @@ export const ALIASES: ReadonlyMap<Option, string> = new Map([
     const off = name === "sloppy" ? "--strict" : flagOf(name).replace("--", "--no-");
     return [flag(off, `the same as ${flagOf(name)} false`), flagOf(name)] as const;
   }),
-  ...Object.entries(DEPRECATED_NODE_FLAGS)
-    .map(([current, old]) => [flag(`--${old} <value>`, "").hideHelp(), `--${current}`] as const),
 ]);
 
 export const OPTIONS: readonly Option[] = [...Object.values(FLAGS), ...SETTINGS, ...ALIASES.keys()];

@@ -22,11 +22,11 @@ function flagsOf(line: string, variables: Record<string, string> = {}) {
 
 const variableOf = (name: string) => `DYNAMO_${name.toUpperCase().replaceAll("-", "_")}`;
 
-Deno.test("every flag has a variable, but --child, --help and the deprecated one", () => {
+Deno.test("every flag has a variable, but --child and --help", () => {
   const without = OPTIONS.map((option) => option.name()).filter((name) =>
     givenFlags([], (variable) => variable === variableOf(name) ? "1" : undefined).size === 0
   );
-  deepEqual(without, ["child", "help", "founding"]);
+  deepEqual(without, ["child", "help"]);
 });
 
 Deno.test("every time takes a unit, as a flag and as a variable", () => {

@@ -40,7 +40,7 @@ const variableOf = (option: Option): string =>
 
 /** Maps each `DYNAMO_*` variable to the main name of its flag. */
 export const VARIABLES: ReadonlyMap<string, string> = new Map(
-  OPTIONS.filter((option) => !option.hidden && !WITHOUT_VARIABLES.includes(mainNameOf(option)))
+  OPTIONS.filter((option) => !WITHOUT_VARIABLES.includes(mainNameOf(option)))
     .map((option) => [variableOf(option), mainNameOf(option)]),
 );
 
@@ -75,7 +75,7 @@ function fromArguments(args: readonly string[]): Map<string, Given> {
   });
   for (const option of OPTIONS) {
     const flag = `--${option.name()}`;
-    command.addOption(new Option(option.flags).hideHelp(option.hidden));
+    command.addOption(new Option(option.flags));
     command.on(`option:${option.name()}`, (text?: string | null) => {
       // If a script's variable is empty, the next flag must not be taken as this flag's value.
       if (/^-[-h]/.test(text ?? "") && !args.includes(`${flag}=${text}`)) {

@@ -5,7 +5,6 @@
  * fill the node's memory.
  */
 import { jsonLine } from "../../lib/text/json_text.ts";
-import { DEPRECATED_EVENTS, withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import { OpenStreams } from "../http/access.ts";
@@ -95,20 +94,11 @@ export class EventStream {
    */
   private publish(observation: Observation): void {
     try {
-      const fields = observation.type === "member"
-        ? withDeprecatedFields(observation)
-        : observation;
-      const event = { ...fields, node: this.node, at: Date.now() };
-      this.sendEvent(event);
-      const type = DEPRECATED_EVENTS[observation.type];
-      if (type !== undefined) this.sendEvent({ ...event, type });
+      const event = { ...observation, node: this.node, at: Date.now() };
+      this.send(`event: ${event.type}\ndata: ${jsonLine(event)}\n\n`);
     } catch {
       for (const subscriber of this.subscribers) subscriber.dropped++;
     }
-  }
-
-  private sendEvent(event: { readonly type: string }): void {
-    this.send(`event: ${event.type}\ndata: ${jsonLine(event)}\n\n`);
   }
 
   private send(text: string): void {

@@ -9,11 +9,6 @@
  */
 import { cpuUsage } from "node:process";
 import { Counter, Gauge, Registry } from "prom-client";
-import {
-  DEPRECATED_EVENTS,
-  DEPRECATED_METRICS,
-  withDeprecatedFields,
-} from "../../lib/deprecated_names.ts";
 import type { Counters } from "../../lib/dynamo/counters.ts";
 import { WARNING_CODES } from "../../lib/health/warnings.ts";
 import type { Durations } from "../../lib/stats/latency_counts.ts";
@@ -55,8 +50,6 @@ export async function renderMetrics(
 
 function counter(registry: Registry, name: string, help: string, value: number): void {
   new Counter({ name, help, registers: [registry] }).inc(value);
-  const deprecated = DEPRECATED_METRICS[name];
-  if (deprecated !== undefined) counter(registry, deprecated, `Deprecated: use ${name}`, value);
 }
 
 function gauge(registry: Registry, name: string, help: string, value: number): void {
@@ -168,20 +161,14 @@ function addReplica(registry: Registry, { replica }: NodeService): void {
  * them.
  */
 function addMembership(registry: Registry, { membership }: NodeService): void {
-  // Prometheus' convention is snake case. The older label names stay too, because a release offered
-  // them.
-  const labelsOf = (memberStatus: string) => ({
-    member_status: memberStatus,
-    ...withDeprecatedFields({ memberStatus }),
-  });
   const members = new Gauge({
     name: "dynamo_members",
     help: "Current and former members, by member status",
-    labelNames: Object.keys(labelsOf("")),
+    labelNames: ["member_status"],
     registers: [registry],
   });
   for (const { memberStatus } of membership.entries()) {
-    members.inc(labelsOf(memberStatus));
+    members.inc({ member_status: memberStatus });
   }
   const left = membership.ring.steps.length;
   gauge(
@@ -247,11 +234,7 @@ function addRequests(registry: Registry, { meter }: NodeService): void {
     labelNames: ["type"],
     registers: [registry],
   });
-  for (const [type, count] of meter.observed) {
-    events.inc({ type }, count);
-    const deprecated = DEPRECATED_EVENTS[type];
-    if (deprecated !== undefined) events.inc({ type: deprecated }, count);
-  }
+  for (const [type, count] of meter.observed) events.inc({ type }, count);
 }
 
 function addStorage(registry: Registry, { store, keyLimit, storageFailure }: NodeService): void {

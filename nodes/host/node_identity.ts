@@ -7,7 +7,6 @@
  * join. So a node of another cluster, or with another initial configuration, never receives keys.
  */
 import { md5 } from "js-md5";
-import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import { type DiskCondition, type RecoveryState, SETTLED } from "../../lib/dynamo/types/boot.ts";
@@ -162,7 +161,7 @@ export function openMethodsOf(service: IdentifiedNode): OpenMethods {
         zoneRule: service.initialConfig.ring.zoneRule,
         kvAccess: service.gate.reportedAccess,
       };
-      return withDeprecatedFields(answer);
+      return answer;
     },
   };
 }

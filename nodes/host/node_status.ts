@@ -1,6 +1,5 @@
 /** Builds the answer to `GET /status`. */
 import { resolve } from "node:path";
-import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { CurrentStatus } from "../../lib/node_api/status.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
 import { VERSION } from "../system/version.ts";
@@ -18,7 +17,7 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
   const { rss, heapUsed } = Deno.memoryUsage();
   const warnings = node.warnings(namesKeys);
   const restore = node.restores.report;
-  return withDeprecatedFields<CurrentStatus>({
+  return {
     id: self.id,
     cluster: initialConfig.config.cluster,
     clusterId: node.clusterIds[0],
@@ -39,9 +38,10 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
     refusesCopies: node.store.refusesNewKeys || node.faults?.settings.disk.full === true,
     kvAccess: node.gate.access,
     claimed: node.contacts.isClaimed,
-    members: node.membership.entries().map(({ member, memberStatus }) =>
-      withDeprecatedFields({ ...member, memberStatus })
-    ),
+    members: node.membership.entries().map(({ member, memberStatus }) => ({
+      ...member,
+      memberStatus,
+    })),
     latency: options.legs?.spec ?? null,
     loss: options.loss ?? 0,
     keys,
@@ -65,7 +65,7 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
     traffic: node.peers.traffic.methods,
     work: node.host.work,
     faults: node.faults?.settings ?? null,
-    counters: withDeprecatedFields(counters),
+    counters,
     memory: { rssBytes: rss, heapUsedBytes: heapUsed },
     warnings: warnings.map(({ text }) => text),
     warningCodes: warnings.map(({ code }) => code),
@@ -73,7 +73,7 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
       namesKeys && file ? [{ code, path: absolute(file) }] : []
     ),
     storeFile: namesKeys && options.kv && isFile(options.kv) ? absolute(options.kv) : null,
-  });
+  };
 }
 
 /**

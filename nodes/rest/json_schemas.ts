@@ -1,6 +1,5 @@
 /** The schemas of the contract (`lib/node_api`) as JSON Schema, for `/openapi.json`. */
 import * as z from "zod";
-import { withDeprecatedProperties } from "../../lib/deprecated_names.ts";
 import { SCHEMAS } from "../../lib/node_api/schemas.ts";
 import { isObject } from "../codec/guards.ts";
 import { PROBLEM_TYPE_PREFIX } from "../../lib/node_api/problem_kinds.ts";
@@ -28,7 +27,7 @@ export const JSON_SCHEMAS: Readonly<Record<string, JsonSchema>> = JSON.parse(
   (key, value) => isObject(value) && key !== "properties" ? simplified(value) : value,
 );
 
-/** Adds a schema's deprecated fields, and removes keywords that are noise or confuse generators. */
+/** Removes a schema's keywords that are noise or confuse generators. */
 function simplified(
   { $schema: _, $id: __, propertyNames: ___, ...schema }: JsonSchema,
 ): JsonSchema {
@@ -49,9 +48,5 @@ function simplified(
       delete schema[key];
     }
   }
-  schema.properties &&= withDeprecatedProperties(
-    schema.properties,
-    (property: JsonSchema | boolean, note) => ({ ...property as JsonSchema, ...note }),
-  );
   return schema;
 }

@@ -6,7 +6,6 @@
  * Before a join is planned, the new node is called at its address. It must accept the cluster's
  * secret and have the same initial configuration, and it reports its own id.
  */
-import { withDeprecatedFieldsThroughout } from "../../lib/deprecated_names.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Member } from "../../lib/dynamo/types/ids.ts";
 import type {
@@ -152,7 +151,7 @@ async function showTransfers(service: NodeService): Promise<Shape<"Transfers"> |
   // Show only statuses that are on disk: a launcher kills a node as soon as it shows as left.
   const members = service.membership.entries()
     .map(({ member, memberStatus }) => ({ ...member, memberStatus }));
-  return withDeprecatedFieldsThroughout({ ...state, members });
+  return { ...state, members };
 }
 
 /** Returns a plan's answer, with warnings and this node's estimate of the data to be copied. */

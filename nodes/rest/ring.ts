@@ -1,5 +1,4 @@
 /** `/ring`: shows which nodes own which keys. Clients may cache it until `ringVersion` changes. */
-import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
 import type { NodeService } from "../host/node_service.ts";
@@ -41,7 +40,7 @@ function ringTable({ membership }: NodeService): Shape<"Ring"> {
     partitions,
     ...zoneRule && { zoneRule },
     members: membership.entries().filter(({ member }) => membership.isActive(member.id))
-      .map(({ member, memberStatus }) => withDeprecatedFields({ ...member, memberStatus })),
+      .map(({ member, memberStatus }) => ({ ...member, memberStatus })),
     tokens,
     // `segments` exists only after a membership change, while owners may differ from the tokens'.
     ...(segments === undefined ? {} : { segments }),

@@ -6,10 +6,6 @@
  * a batch, and each line of the response is a result, sent as soon as it is ready. So a call that
  * waits for a disk, or for the timeout of a dead node, does not delay others.
  */
-import {
-  DEPRECATED_INITIAL_CONFIG_METHOD,
-  withDeprecatedFieldsThroughout,
-} from "../../lib/deprecated_names.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
@@ -70,7 +66,7 @@ export interface OpenMethods {
   readonly callBack?: (params: object) => Promise<object>;
 }
 
-type OpenMethod = "ping" | "initial-config" | "identify" | typeof DEPRECATED_INITIAL_CONFIG_METHOD;
+type OpenMethod = "ping" | "initial-config" | "identify";
 const OPEN_METHODS: readonly OpenMethod[] = ["ping", "initial-config", "identify"];
 
 /** What is known of the HTTP request or stream in which a call arrived. */
@@ -320,8 +316,6 @@ export class RpcServer {
         return { status: "pong" };
       case "initial-config":
         return this.openMethods.initialConfig();
-      case DEPRECATED_INITIAL_CONFIG_METHOD:
-        return withDeprecatedFieldsThroughout(this.openMethods.initialConfig());
       case "identify":
         return this.openMethods.identify();
     }
@@ -356,7 +350,7 @@ export class RpcServer {
 }
 
 function isOpenMethod(method: unknown): method is OpenMethod {
-  return OPEN_METHODS.includes(method as OpenMethod) || method === DEPRECATED_INITIAL_CONFIG_METHOD;
+  return OPEN_METHODS.includes(method as OpenMethod);
 }
 
 /** A request object of JSON-RPC 2.0. Without an id it is a notification. */

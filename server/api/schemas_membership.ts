@@ -1,6 +1,5 @@
 /** Schemas of the API for membership changes. See `schemas.ts`. */
 import { z } from "@hono/zod-openapi";
-import { withDeprecatedProperties } from "../../lib/deprecated_names.ts";
 import { NAME_PATTERN } from "../../lib/dynamo/types/config.ts";
 import { memberStatus } from "../../lib/node_api/fields.ts";
 import { WEIGHT_MAX } from "../../lib/node_api/limits.ts";
@@ -55,19 +54,10 @@ export const ChangePlan = z.object({
   }),
 }).openapi("ChangePlan");
 
-/**
- * Returns the schema of an object in a response, in which each renamed field also appears under its
- * deprecated name.
- */
-const answerObject = <T extends Record<string, z.ZodType>>(fields: T) =>
-  z.looseObject(
-    withDeprecatedProperties(fields, (schema: z.ZodType, note) => schema.optional().meta(note)),
-  );
-
-export const Transfers = answerObject({
+export const Transfers = z.looseObject({
   seenBy: z.string(),
   ...NodeTransfers.shape,
-  members: z.array(answerObject({ id: z.string(), url: z.string(), memberStatus })),
+  members: z.array(z.looseObject({ id: z.string(), url: z.string(), memberStatus })),
 }).openapi("Transfers");
 
 /** The response to a request that only plans a change. */

@@ -7,7 +7,6 @@
  * polls the nodes from the start, so that a page that is opened later shows what happened before.
  */
 import type { NodeAddress } from "../../cluster/client/cluster_client.ts";
-import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type {
   ActiveFault,
   ClusterDetail,
@@ -208,8 +207,7 @@ export class LiveCluster {
   #nodes(): NodeView[] {
     const launched = (this.#cluster?.nodes ?? []).map(({ id, url, pid, state, exit }) => {
       this.#launched.add(id);
-      const shownExit = exit === null ? null : withDeprecatedFields(exit);
-      return { ...this.#shown(id), url, isLaunched: true, pid, state, exit: shownExit };
+      return { ...this.#shown(id), url, isLaunched: true, pid, state, exit };
     });
     const others = this.#startedByHand().map(({ id, url }) => {
       const isHeard = Date.now() - (this.#statuses.get(id)?.at ?? 0) < HEARD_MS;

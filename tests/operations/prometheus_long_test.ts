@@ -16,27 +16,19 @@ async function promtool(args: string[], input = ""): Promise<{ code: number; out
   return { code, output: await new Blob([stdout, stderr]).text() };
 }
 
-Deno.test(
-  "promtool objects only to the released label of a launched node",
-  { ignore },
-  async () => {
-    await withCluster({ nodes: 3 }, async (cluster) => {
-      const { url } = cluster.node("n1");
-      await (await fetch(`${url}/kv/k`, { method: "PUT", body: "v" })).body?.cancel();
-      const text = await (await fetch(`${url}/metrics`)).text();
-      const { output } = await promtool(["check", "metrics"], text);
-      equal(
-        output.trim(),
-        "dynamo_members label names should be written in 'snake_case' not 'camelCase'",
-      );
-      match(text, /^dynamo_members\{member_status="member",memberStatus="member",.*\} 3$/m);
-      match(text, /^dynamo_ready\{.*\} 1$/m);
-      match(text, /^dynamo_build_info\{version="\d.*\} 1$/m);
-      match(text, /^process_cpu_seconds_total\{.*\} \d+\.\d+$/m);
-      match(text, /^dynamo_storage_commit_duration_seconds_count\{.*\} [1-9]/m);
-    });
-  },
-);
+Deno.test("promtool accepts the metrics of a launched node", { ignore }, async () => {
+  await withCluster({ nodes: 3 }, async (cluster) => {
+    const { url } = cluster.node("n1");
+    await (await fetch(`${url}/kv/k`, { method: "PUT", body: "v" })).body?.cancel();
+    const text = await (await fetch(`${url}/metrics`)).text();
+    deepEqual(await promtool(["check", "metrics"], text), { code: 0, output: "" });
+    match(text, /^dynamo_members\{member_status="member",.*\} 3$/m);
+    match(text, /^dynamo_ready\{.*\} 1$/m);
+    match(text, /^dynamo_build_info\{version="\d.*\} 1$/m);
+    match(text, /^process_cpu_seconds_total\{.*\} \d+\.\d+$/m);
+    match(text, /^dynamo_storage_commit_duration_seconds_count\{.*\} [1-9]/m);
+  });
+});
 
 Deno.test("each alert fires, and stays silent, as its cases say", { ignore }, async () => {
   const { code, output } = await promtool(["test", "rules", "alerts_test.yml"]);

@@ -115,16 +115,9 @@ const RETIRED = [
   "complaints?|complain|complaintAbout\\w*|NodeKeeper|weigh|rosters?|Rosters?|proven",
 ].join("|");
 
-/**
- * The files that may contain retired names: released names keep working, so their list and its test
- * must spell them out.
- */
-const MAY_USE_RETIRED =
-  /^(lib\/deprecated_names|tests\/\w+\/(deprecated_names|house_rules)_test)\.ts$/;
-
 Deno.test("house: no retired name is used", async () => {
   const retired = new RegExp(`(?<![\\w$])(${RETIRED})(?![\\w$])`);
-  const files = (await sources()).filter(({ path }) => !MAY_USE_RETIRED.test(path))
+  const files = (await sources()).filter(({ path }) => path !== "tests/project/house_rules_test.ts")
     // The migration is exempt, because stored data of format 1 contains some retired names.
     .filter(({ path }) => !path.startsWith("nodes/storage/migration/format1_"));
   assert.deepEqual(violations(files, retired, () => true), []);

@@ -33,7 +33,7 @@ const inLib = (names: string) => names.split(" ").map((name) => `lib/${name}`);
  */
 const LIB_OF_NODES = inLib(
   "own_code client node_api autoscale faults health config stats text random dynamo " +
-    "deprecated_names.ts file_text.ts whole_numbers.ts",
+    "file_text.ts whole_numbers.ts",
 );
 
 /** The rooms that each room may import. npm packages are listed in `deno.json`. */

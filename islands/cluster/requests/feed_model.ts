@@ -5,7 +5,6 @@
  */
 import { signal } from "@preact/signals";
 import { describeQuorum, describeShortfall } from "../../../components/plots/request_timing.ts";
-import { DEPRECATED_EVENTS } from "../../../lib/deprecated_names.ts";
 import { describeDownCause } from "../../../lib/dynamo/gossip/down_cause.ts";
 import type { ProtocolEvent } from "../../../contract/api.ts";
 import { formatMs, plural } from "../../../lib/text/format.ts";
@@ -86,8 +85,6 @@ export const SAMPLE_MAX = 3;
  */
 const SAME_FAILURE_MS = 10_000;
 
-const DEPRECATED_TYPES = new Set(Object.values(DEPRECATED_EVENTS));
-
 export class FeedModel {
   readonly entries = signal<readonly FeedEntry[]>([]);
   /**
@@ -117,8 +114,6 @@ export class FeedModel {
   readonly #failures = new Map<string, number>();
 
   add(event: ProtocolEvent): void {
-    // An event of a deprecated type is skipped, because it also arrives under its current type.
-    if (DEPRECATED_TYPES.has(event.type)) return;
     if (event.type === "anti-entropy" && event.rangesDiffering === 0) {
       this.#pendingIdle++;
       return;

@@ -1,4 +1,3 @@
-import { withDeprecatedFieldsThroughout } from "../../../../lib/deprecated_names.ts";
 import { type OperationsOf, response } from "../../../../server/api/operation.ts";
 import { ClusterParams } from "../../../../server/api/schemas.ts";
 import { CHANGE_REFUSALS, Transfers } from "../../../../server/api/schemas_membership.ts";
@@ -8,7 +7,7 @@ import { jsonAnswer } from "../../../../nodes/http/json_answer.ts";
 
 export const handler = define.handlers({
   async GET(ctx) {
-    return jsonAnswer(withDeprecatedFieldsThroughout(await transfersOf(clusterOf(ctx))));
+    return jsonAnswer(await transfersOf(clusterOf(ctx)));
   },
 });
 
