@@ -3,11 +3,10 @@
  * their checks can fail.
  */
 import assert from "node:assert/strict";
-import { join } from "node:path";
 import { type Act, ACTS, isOperatorAct } from "../../cluster/soak/acts.ts";
 import { describe } from "../../cli/soak/report.ts";
 import { runSoak, type SoakOptions } from "../../cluster/soak/run.ts";
-import { withRelease } from "../released/released.ts";
+import { type Bug, withBugs } from "./planted_bugs.ts";
 
 /** Returns the options of a soak test that lasts until each action has happened once. */
 function shortSoak(acts: readonly Act[], output: string[] = []): SoakOptions {
@@ -43,29 +42,39 @@ Deno.test("soak: hand-started nodes stand every act of an operator, after a part
   assert.deepEqual(acts.filter((act) => isOperatorAct(act) && report.acts[act] === 0), []);
 });
 
-Deno.test("soak: a release that takes a stranger for a member fails that act", async () => {
-  await withRelease("04a3087", async (project) => {
-    const nodeProgram = join(project, "cli", "node.ts");
-    const report = await runSoak({ ...shortSoak(["stranger"]), nodeProgram });
-    assert.equal(report.ok, false);
-    assert.match(describe(report), /FAIL {2}stranger of n1: the stranger (acknowledged|stores) /);
-  });
-});
+/** For each act, the bugs that it is there to find, and the failure that it must report. */
+const FINDINGS: readonly [Act, Bug[], RegExp][] = [
+  [
+    "stranger",
+    [{ file: "nodes/host/node_identity.ts", name: "isOtherFounding", returns: "false" }],
+    /FAIL {2}stranger of n1: the stranger (acknowledged|stores) /,
+  ],
+  [
+    "refound",
+    [{ file: "nodes/process/waiting_server.ts", name: "callerIn", returns: "null" }],
+    /FAIL {2}refound of n1, n2: n1 belongs to a second cluster/,
+  ],
+  [
+    "unmounted",
+    [
+      { file: "lib/dynamo/recovery/recovery.ts", name: "isCalledFirst", returns: "true" },
+      { file: "lib/dynamo/recovery/trust.ts", name: "withOtherDisk", returns: "[trust]" },
+    ],
+    /FAIL {2}unmounted of n., n., n.: n. calls a stored key absent/,
+  ],
+  [
+    "lone",
+    [{ file: "nodes/process/claims.ts", name: "reactToClaim", returns: '"ignore"' }],
+    /FAIL {2}lone of n1: after 5 s, it is still a ready cluster of its own/,
+  ],
+];
 
-Deno.test("soak: a release that trusts empty directories fails the acts with --peers", async () => {
-  await withRelease("e82594cd", async (project) => {
-    const nodeProgram = join(project, "cli", "node.ts");
-    const failures = [
-      ["refound", /FAIL {2}refound of n1, n2: n1 belongs to a second cluster/],
-      ["unmounted", /FAIL {2}unmounted of n., n., n.: n. calls a stored key absent/],
-      ["lone", /FAIL {2}lone of n1: after 5 s, it is still a ready cluster of its own/],
-    ] as const;
-    for (const [act, failure] of failures) {
+for (const [act, bugs, failure] of FINDINGS) {
+  Deno.test(`soak: the act ${act} fails nodes with a bug in ${bugs[0].name}`, () =>
+    withBugs(bugs, async (nodeProgram) => {
       const settleMs = act === "lone" ? 5_000 : 60_000;
-      assert.match(
-        describe(await runSoak({ ...shortSoak([act]), nodeProgram, settleMs })),
-        failure,
-      );
-    }
-  });
-});
+      const report = await runSoak({ ...shortSoak([act]), nodeProgram, settleMs });
+      assert.equal(report.ok, false);
+      assert.match(describe(report), failure);
+    }));
+}

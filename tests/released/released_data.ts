@@ -24,20 +24,26 @@ export const storesOf = (suite: Suite): Release[] =>
   BY_FORMAT.flatMap((releases) => shareOf(suite, releases));
 
 /** Runs `work` with a temporary copy of one of the release's data directories. */
-export async function withReleasedData(
+export function withReleasedData(
   commit: Release,
   name: "launched" | "lone" | "founded",
   work: (directory: string, written: Written) => Promise<void>,
 ): Promise<void> {
-  const packed = await Deno.readFile(join(PROJECT, "tests", "fixtures", `data_${commit}.json.br`));
-  const { written, files } = JSON.parse(brotliDecompressSync(packed).toString());
+  const file = `data_${commit}.json.br`;
+  return withDataOf(file, name, (directory, { written }) => work(directory, written[name]));
+}
+
+/** Unpacks the directory `name` of a fixture, and runs `work` with it and the fixture's other fields. */
+export async function withDataOf(file: string, name: string, work): Promise<void> {
+  const packed = await Deno.readFile(join(PROJECT, "tests", "fixtures", file));
+  const { files, ...fields } = JSON.parse(brotliDecompressSync(packed).toString());
   await withDirectory(async (root) => {
     for (const [path, content] of Object.entries<string>(files)) {
       if (!path.startsWith(`${name}/`)) continue;
       await Deno.mkdir(dirname(join(root, path)), { recursive: true });
       await Deno.writeFile(join(root, path), Uint8Array.fromBase64(content));
     }
-    await work(join(root, name), written[name]);
+    await work(join(root, name), fields);
   });
 }
 
