@@ -1,7 +1,7 @@
 /**
  * The simulator delivers messages as objects, bypassing the wire format and its validation. So these
- * tests pass samples of what each release's replicas send and store through both. `MESSAGE_SEEDS`
- * sets how many seeds are sampled.
+ * tests pass samples through both: of what the last release's replicas send, and of what those of
+ * each release store. `MESSAGE_SEEDS` sets how many seeds are sampled.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ import { STORED_MEMBERSHIP } from "../../nodes/rpc/membership_guards.ts";
 import { validateParams } from "../../nodes/rpc/message_guards.ts";
 import { RpcWriter } from "../../nodes/rpc/messages.ts";
 import { PROJECT } from "../support/sources.ts";
-import { releasesFrom, shareOf, type Suite, withRelease } from "./released.ts";
+import { LATEST, releasesFrom, shareOf, type Suite, withRelease } from "./released.ts";
 
 const SEEDS = Deno.env.get("MESSAGE_SEEDS") ?? "20";
 const writer = new RpcWriter(null);
@@ -33,23 +33,24 @@ const RECEIVE = {
   documents: (document) => validate(STORED_MEMBERSHIP, document, "it") ?? document,
 };
 
-export async function samplesOf(cwd) {
+export async function samplesOf(cwd, kinds = Object.keys(RECEIVE)) {
   const program = join(PROJECT, "tests", "released", "sample_messages.ts");
   const args = ["run", "-A", "--quiet", "--config=deno.json", program, SEEDS];
   const command = new Deno.Command(Deno.execPath(), { args, cwd, stderr: "inherit" });
   const samples = JSON.parse(new TextDecoder().decode((await command.output()).stdout));
-  return Object.entries(RECEIVE).flatMap(([kind, receive]) => {
+  return kinds.flatMap((kind) => {
     assert.ok(samples[kind].length >= 10, `only ${samples[kind].length} ${kind}`);
-    return samples[kind].map((sample) => ({ sample, receive }));
+    return samples[kind].map((sample) => ({ sample, receive: RECEIVE[kind] }));
   });
 }
 
 export function testMessages(suite: Suite): void {
-  // The first release is skipped: it has a different protocol, and cannot be upgraded node by node.
+  // The first release is skipped: what it stored goes through the migration of store format 1.
   for (const release of shareOf(suite, releasesFrom("04a3087"))) {
-    Deno.test(`what the replicas of ${release} send and store is accepted`, () =>
+    const [verbs, kinds] = release === LATEST ? ["send and store"] : ["store", ["documents"]];
+    Deno.test(`what the replicas of ${release} ${verbs} is accepted`, () =>
       withRelease(release, async (project) => {
-        for (const { sample, receive } of await samplesOf(project)) {
+        for (const { sample, receive } of await samplesOf(project, kinds)) {
           assert.deepEqual(receive(sample), sample);
         }
       }));
