@@ -1,9 +1,8 @@
 /** Makes a release write one small file of each kind that users keep or share. */
 import { join } from "node:path";
 import { brotliCompressSync, gzipSync } from "node:zlib";
+import type { Checkout } from "../tests/released/checkout.ts";
 import { until } from "../tests/support/until.ts";
-import type { Checkout } from "../tests/survey/checkout.ts";
-import { serveDashboard } from "../tests/survey/dashboard_api.ts";
 
 const EXPERIMENT = "sibling-explosion";
 const OWN_EXPERIMENT = {
@@ -33,25 +32,8 @@ export async function recordFiles(checkout: Checkout, target: string): Promise<v
   await recordShards(checkout, target);
   await recordExperiments(checkout, target);
   await recordDashboard(checkout, target);
-  await recordTypes(checkout, target);
   const exercise = join(checkout.project, "static", "bugs", "zombie.json");
   await Deno.copyFile(exercise, join(target, "exercise.json"));
-}
-
-/** Records the type declarations of the package's exports, as the release builds them. */
-async function recordTypes(checkout: Checkout, target: string): Promise<void> {
-  const built = join(checkout.scratch, "exports");
-  await evaluate(
-    checkout,
-    `import { buildExports } from "./tools/build_exports.ts";
-    await buildExports(${JSON.stringify(built)});`,
-  );
-  await Deno.mkdir(join(target, "types"), { recursive: true });
-  for await (const { name } of Deno.readDir(built)) {
-    // The copies end in `.txt`, or else the linter and the type checker would treat them as source.
-    if (!/\.d\.[cm]ts$/.test(name)) continue;
-    await Deno.copyFile(join(built, name), join(target, "types", `${name}.txt`));
-  }
 }
 
 /**
@@ -98,11 +80,11 @@ interface Run {
 async function recordDashboard(checkout: Checkout, target: string): Promise<void> {
   const data = join(checkout.scratch, "dashboard");
   {
-    await using server = await serveDashboard(checkout, data);
+    await using server = await checkout.serveDashboard(data);
     const text = async (path: string, body?: object) => {
       const headers = { "content-type": "application/json" };
       const post = body && { method: "POST", headers, body: JSON.stringify(body) };
-      const response = await fetch(`${server.announced}${path}`, post);
+      const response = await fetch(`${server.url}${path}`, post);
       if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
       return await response.text();
     };

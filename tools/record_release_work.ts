@@ -5,7 +5,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { brotliCompressSync } from "node:zlib";
-import type { Checkout } from "../tests/survey/checkout.ts";
+import type { Checkout } from "../tests/released/checkout.ts";
 import { evaluate } from "./record_release_files.ts";
 
 /**
@@ -100,12 +100,9 @@ const QUESTIONS_PROGRAM = `
  * correctly, and one answers none correctly.
  */
 const ANSWERS_PROGRAM = `
+  import { answersCsv } from "./islands/lesson/answers_csv.ts";
   import { readLesson } from "./islands/lesson/lesson.ts";
   import { answersIn, keepAnswer } from "./islands/lesson/progress.ts";
-  import { existsSync } from "node:fs";
-  // Releases differ in which file writes the CSV.
-  const files = ["./islands/lesson/answers_csv.ts", "./islands/lesson/progress.ts"];
-  const { answersCsv } = await import(files.find(existsSync));
   const lessons = ["static/lessons", "static/bugs"]
     .flatMap((dir) => [...Deno.readDirSync(dir)].map(({ name }) => dir + "/" + name)).sort()
     .map((path) => readLesson(JSON.parse(Deno.readTextFileSync(path))));

@@ -1,19 +1,19 @@
 /**
- * The commands in the Markdown files work. Those of a page's `sh` blocks run in order, and need bash,
- * curl and openssl. A block marked `sh no-run` only has its commands and flags looked up. A block marked
- * `file=NAME` is saved under that name first.
+ * The commands in the Markdown files work, and so do those of the last release's manual. Those of a
+ * page's `sh` blocks run in order, and need bash, curl and openssl. A block marked `sh no-run` only has
+ * its commands and flags looked up. A block marked `file=NAME` is saved under that name first.
  *
  * A command must exit with 0, and curl must get a 2xx status. A comment at its end can expect something
  * else: `# 503`, `# exit code 1`, or `# prints TEXT`.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { editions } from "../released/manual.ts";
 import { withDirectory } from "../support/live_cluster.ts";
-import { isRun, type Page, pageOf, pages } from "../support/markdown.ts";
+import { type Block, isRun, type Page, pageOf } from "../support/markdown.ts";
 import { PROJECT } from "../support/sources.ts";
 import { assertAsCommented, commandsIn, DocsShell, DYNAMO } from "./docs_shell.ts";
 
-const PAGES = await pages();
 /**
  * The page that is not run here: its commands need the failures that `recovery_long_test.ts`
  * causes.
@@ -23,11 +23,15 @@ const RUNBOOK = "docs/recovery.md";
 const NEEDS_MORE = /(?:^|[\s(])(?:npx|npm|git|sudo|deno task) /;
 const FOREIGN_URL = /\/\/(?!(?:127\.0\.0\.1|localhost):\d{4}\b)\w/;
 
+const fileOf = ({ marks }: Block) =>
+  marks.find((mark) => mark.startsWith("file="))?.slice("file=".length);
+const isLookedUp = (block: Block) => block.language === "sh" && !isRun(block);
+
 async function runPage({ blocks }: Page): Promise<void> {
   await withDirectory(async (root) => {
     await using shell = new DocsShell(root);
     for (const block of blocks) {
-      const file = block.marks.find((mark) => mark.startsWith("file="))?.slice("file=".length);
+      const file = fileOf(block);
       if (file !== undefined) await Deno.writeTextFile(join(shell.directory, file), block.code);
       if (!isRun(block)) continue;
       for (const command of await commandsIn(block.code)) {
@@ -47,8 +51,9 @@ async function runPage({ blocks }: Page): Promise<void> {
   });
 }
 
-for (const page of PAGES.filter(({ path, blocks }) => path !== RUNBOOK && blocks.some(isRun))) {
-  Deno.test(`docs: the commands of ${page.path} do what it says`, () => runPage(page));
+for (const page of await editions((block) => isRun(block) || fileOf(block) !== undefined)) {
+  if (page.path === RUNBOOK || !page.blocks.some(isRun)) continue;
+  Deno.test(`docs: the commands of ${page.name} do what it says`, () => runPage(page));
 }
 
 Deno.test("docs: a page fails if a command does not do what it says", async () => {
@@ -73,13 +78,13 @@ Deno.test("docs: the commands that are not run exist, with their flags", async (
   const use = /(?:^|\s)(dynamo|deno(?:@\S+)? task) +([a-z][\w:-]*)( +[a-z][a-z-]*\b)?([^#|;\n]*)/g;
   const helps = new Map<string, string>();
   const unknown: string[] = [];
-  for (const { path, blocks } of PAGES) {
-    const code = blocks.filter((block) => block.language === "sh" && !isRun(block))
+  for (const { name: page, blocks } of await editions(isLookedUp)) {
+    const code = blocks.filter(isLookedUp)
       .map((block) => block.code).join("\n").replaceAll("\\\n", " ").replaceAll(/(^|\s)#.*/g, "");
     for (const [, program, name = "", verb = "", rest = ""] of code.matchAll(use)) {
       const isTask = program !== "dynamo";
       const flags = rest.match(/(?<=\s)--[a-z][\w-]*/g) ?? [];
-      if (isTask && !(name in tasks)) unknown.push(`${path}: task ${name}`);
+      if (isTask && !(name in tasks)) unknown.push(`${page}: task ${name}`);
       // The tasks that run tests pass their flags on to Deno.
       if (isTask && (!(name in tasks) || flags.length === 0 || name.startsWith("test"))) continue;
       const hasVerbs = ["experiment", "admin", "kv"].includes(name);
@@ -89,7 +94,7 @@ Deno.test("docs: the commands that are not run exist, with their flags", async (
       helps.set(key, help);
       const known = new Set(["--help", ...help.match(/--[a-z][\w-]*/g) ?? []]);
       unknown.push(
-        ...flags.filter((flag) => !known.has(flag)).map((flag) => `${path}: ${name} ${flag}`),
+        ...flags.filter((flag) => !known.has(flag)).map((flag) => `${page}: ${name} ${flag}`),
       );
     }
   }

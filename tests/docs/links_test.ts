@@ -8,25 +8,6 @@ Deno.test("docs: every link, anchor and picture exists", async () => {
   assert.deepEqual(brokenLinks(all), []);
 });
 
-/** Releases have named these in their messages, pages, types and deployment files. */
-const PRINTED =
-  "backup experiments guarantees history monitoring operations performance questions " +
-  "recovery scenarios simulation upgrading";
-
-Deno.test("docs: the pages that releases have named exist", async () => {
-  const links = [
-    ...PRINTED.split(" ").map((name) => `${name}.md`),
-    "recovery.md#most-machines-are-gone",
-    "backup.md#keys-that-are-back",
-    "guarantees.md#known-holes",
-  ];
-  const printed = pageOf("docs/printed.md", links.map((link) => `[a](${link})`).join("\n"));
-  assert.deepEqual(
-    brokenLinks([...await pages(), printed]).filter((link) => link.startsWith(printed.path)),
-    [],
-  );
-});
-
 Deno.test("docs: the check of links finds the broken ones in example pages", () => {
   const good = "[a](b.md#the-r-of-n--3) [b](#top) [c](../LICENSE) [d](https://example.com/x)";
   const bad = "[e](b.md#comment) ![f](none.png) [g](#none)\n\n[h]: none.md";

@@ -38,7 +38,7 @@ Deno.test("exports", async (t) => {
     await t.step("the example of a listing runs", () => runsPlain(project, listing));
     await t.step("the example of sets and counters runs", () => runsPlain(project, merging));
     await t.step("the client takes a token and a CA", () => runsSecure(project, secure));
-    await runsReleasedClients(t, project, "long");
+    await t.step("the last release's examples run", () => runsReleasedClients(project));
     await t.step(
       "a write is sent once, and has failed only if it was not sent",
       () => reportsOutcomes(project),
@@ -56,7 +56,7 @@ Deno.test("exports", async (t) => {
     await t.step("the README's merge fails alike everywhere", () => failsAlike(project, built));
     await t.step("they load with require, also in another realm", () => loadsWithRequire(project));
     await t.step("the types hold in a strict project", () => checksTypes(project, built));
-    await t.step("the manuals' examples compile", () => compilesExamples(project, "long"));
+    await t.step("the manuals' examples compile", () => compilesExamples(project));
   });
 });
 

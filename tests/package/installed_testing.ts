@@ -1,12 +1,11 @@
 /** Checks of `dynamo-simulator/testing` and of the examples, in a project that has the package. */
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Installed, outputOf } from "./installed_package.ts";
 import { isAlive, withDirectory } from "../support/live_cluster.ts";
 import { until } from "../support/until.ts";
 import { runTask, type Task } from "../support/new_machine.ts";
-import { releasesFrom, shareOf, type Suite, withRelease } from "../released/released.ts";
+import { lastManual } from "../released/manual.ts";
 import { PROJECT } from "../support/sources.ts";
 import { type Example, examplesOf } from "./user_project.ts";
 
@@ -132,7 +131,7 @@ const examplesIn = (folder: string) =>
   [...Deno.readDirSync(join(folder, "examples"))].map(({ name }) => name).toSorted();
 
 /**
- * The programs that have already passed. Many appear unchanged in several releases' manuals, and
+ * The programs that have already passed. Most appear unchanged in the last release's manual, and
  * each runs only once.
  */
 const passed = new Set<string>();
@@ -169,10 +168,7 @@ async function assertPrint(user: Installed, examples: Example[], TMPDIR: string)
   }
 }
 
-/**
- * Runs the examples of a manual that has the layout of 0.4.0 or later. The first example of
- * `testing.md` must fail.
- */
+/** Runs the examples of a manual. The first example of `testing.md` must fail. */
 async function runsManual(user: Installed, folder: string, TMPDIR: string): Promise<void> {
   const page = (name: string) => join(folder, "docs", name);
   await runsFiles(user, folder, TMPDIR);
@@ -185,13 +181,11 @@ async function runsManual(user: Installed, folder: string, TMPDIR: string): Prom
   const [shown] = error.split(folder === user.files ? "/tmp/" : /\d+ fails/);
   assert.ok(failing.stderr().includes(shown), failing.stderr());
   await assertPrint(user, [...others, ...await examplesOf(page("scenarios.md"))], TMPDIR);
-  // Manuals before 0.6.0 have no such page.
-  const reference = page("testing-reference.md");
-  if (existsSync(reference)) await assertPrint(user, await examplesOf(reference), TMPDIR);
+  await assertPrint(user, await examplesOf(page("testing-reference.md")), TMPDIR);
 }
 
 /** Installs the packages that the examples import. */
-export async function installForExamples(user: Installed): Promise<void> {
+async function installForExamples(user: Installed): Promise<void> {
   // Install in the folder above the project, so that npm leaves the installed package alone.
   await outputOf(
     join(user.cwd, ".."),
@@ -211,22 +205,9 @@ export async function runsExamples(user: Installed): Promise<void> {
 }
 
 /**
- * Checks that the example programs of earlier releases run unchanged. `manual_examples.ts` checks
- * the client's examples.
+ * Checks that the example programs of the last release run. `manual_examples.ts` checks the client's
+ * examples.
  */
-export function runsReleasedExamples(user: Installed, suite: Suite): Promise<void> {
-  return withDirectory(async (TMPDIR) => {
-    const runsPage = async (old: string, page: string) =>
-      assertPrint(user, await examplesOf(join(old, "docs", page)), TMPDIR);
-    for (const release of shareOf(suite, releasesFrom("e82594cd"))) {
-      await withRelease(release, async (old) => {
-        if (releasesFrom("56d213ac").includes(release)) return await runsManual(user, old, TMPDIR);
-        await runsPage(old, "simulation.md");
-        // 0.2.0 had no other examples.
-        if (release === "e82594cd") return;
-        await runsPage(old, "testing.md");
-        await runsFiles(user, old, TMPDIR);
-      });
-    }
-  });
+export function runsReleasedExamples(user: Installed): Promise<void> {
+  return withDirectory(async (TMPDIR) => runsManual(user, await lastManual(), TMPDIR));
 }

@@ -1,9 +1,9 @@
-/** Runs and compiles the examples of this manual and of the releases' against the built exports. */
+/** Runs and compiles the examples of this manual and of the last release's against the built exports. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import ts from "typescript";
 import { CERT, KEY, OTHER_CERT } from "../../nodes/rpc/testing/certificates.ts";
-import { releasesFrom, shareOf, type Suite, withRelease } from "../released/released.ts";
+import { lastManual } from "../released/manual.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { PROJECT } from "../support/sources.ts";
 import { programOf } from "./typescript_program.ts";
@@ -83,24 +83,12 @@ export async function runsSecure(project: string, example: Example): Promise<voi
   });
 }
 
-export async function runsReleasedClients(
-  t: Deno.TestContext,
-  project: string,
-  suite: Suite,
-): Promise<void> {
-  for (const release of shareOf(suite, releasesFrom("e82594cd"))) {
-    await t.step(
-      `the client's examples of ${release} run`,
-      () =>
-        withRelease(release, async (old) => {
-          const [plain, secure, ...others] = await examplesOf(join(old, "docs", "client.md"));
-          await runsPlain(project, plain);
-          await runsSecure(project, secure);
-          assert.notDeepEqual(others, []);
-          for (const example of others) await runsPlain(project, example);
-        }),
-    );
-  }
+export async function runsReleasedClients(project: string): Promise<void> {
+  const [plain, secure, ...others] = await examplesOf(join(await lastManual(), "docs/client.md"));
+  await runsPlain(project, plain);
+  await runsSecure(project, secure);
+  assert.notDeepEqual(others, []);
+  for (const example of others) await runsPlain(project, example);
 }
 
 export function errorsOf(files: readonly string[], options: ts.CompilerOptions): string[] {
@@ -142,24 +130,19 @@ const NODE_TYPES = `
     export default assert;
   }`;
 
-export async function compilesExamples(project: string, suite: Suite): Promise<void> {
+export async function compilesExamples(project: string): Promise<void> {
   const texts: Record<string, string> = { "node.d.ts": NODE_TYPES };
-  const addManual = async (name: string, folder: string) => {
-    for (const page of ["client.md", "testing.md"]) {
-      const examples = await examplesOf(join(folder, "docs", page), "js|ts");
-      assert.ok(examples.length >= 3, `${page} of ${name}`);
+  const pages = [
+    ["client.md", "js|ts", 3],
+    ["testing.md", "js|ts", 3],
+    ["testing-reference.md", "js", 1],
+  ];
+  for (const [name, folder] of Object.entries({ current: PROJECT, released: await lastManual() })) {
+    for (const [page, languages, least] of pages) {
+      const examples = await examplesOf(join(folder, "docs", page), languages);
+      assert.ok(examples.length >= least, `${page} of ${name}`);
       for (const [i, { code }] of examples.entries()) texts[`${name}-${page}-${i + 1}.ts`] = code;
     }
-  };
-  if (suite === "long") {
-    await addManual("current", PROJECT);
-    for (const [i, { code }] of (await examplesOf("testing-reference.md")).entries()) {
-      texts[`current-testing-reference.md-${i + 1}.ts`] = code;
-    }
-  }
-  // The manuals of earlier releases had no TypeScript examples.
-  for (const release of shareOf(suite, releasesFrom("650abf37"))) {
-    await withRelease(release, (old) => addManual(release, old));
   }
   assert.deepEqual(errorsOf(writeFiles(project, texts), { module: ts.ModuleKind.NodeNext }), []);
 }

@@ -148,7 +148,7 @@ Deno.test("package: it installs in a project, and works with the clone gone", as
     await t.step("startCluster keeps its contract", () => keepsContract(project));
     await t.step("a test's cluster ends with the test", () => endsWithTest(project));
     await t.step("the examples run", () => runsExamples(project));
-    await t.step("so do those of the releases", () => runsReleasedExamples(project, "long"));
+    await t.step("so do those of the last release", () => runsReleasedExamples(project));
     await t.step("the manual's links lead to files of the package", async () => {
       const manual = await pages(project.files);
       assert.ok(manual.length > 20);

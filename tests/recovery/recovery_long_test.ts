@@ -1,24 +1,23 @@
 /**
- * Tests that the runbook docs/recovery.md works. It causes each failure, runs the commands of that
- * section as they are written, and compares the cluster with the test's own list of acknowledged
- * writes.
+ * Tests that the runbook docs/recovery.md works, and that of the last release. It causes each
+ * failure, runs the commands of that section as they are written, and compares the cluster with the
+ * test's own list of acknowledged writes.
  */
 import { deepEqual, equal, ok } from "node:assert/strict";
-import { join } from "node:path";
 import { assertAsCommented, commandsIn, DocsShell } from "../docs/docs_shell.ts";
+import { editions } from "../released/manual.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { until } from "../support/until.ts";
-import { isRun, pageOf } from "../support/markdown.ts";
+import { type Block, isRun, pageOf } from "../support/markdown.ts";
 import { call, contextOf, get, put } from "../support/rest_calls.ts";
-import { PROJECT } from "../support/sources.ts";
 
-const PAGE = await Deno.readTextFile(join(PROJECT, "docs", "recovery.md"));
-/** The runbook's command blocks, keyed by heading. Sections without commands are left out. */
-const SECTIONS = new Map(
-  PAGE.split(/^##+ /m)
-    .map((text) => [text.split("\n")[0], pageOf("", text).blocks.filter(isRun)] as const)
-    .filter(([, blocks]) => blocks.length > 0),
-);
+/** Returns a runbook's command blocks, keyed by heading. Sections without commands are left out. */
+const sectionsOf = (runbook: string) =>
+  new Map(
+    runbook.split(/^##+ /m)
+      .map((text) => [text.split("\n")[0], pageOf("", text).blocks.filter(isRun)] as const)
+      .filter(([, blocks]) => blocks.length > 0),
+  );
 const DEAD = ["n3", "n4", "n5"];
 const KEYS_PER_WRITE = 60;
 
@@ -30,7 +29,7 @@ class Rehearsal {
   readonly ledger = new Map<string, string | null>();
   readonly followed = new Set<string>();
 
-  constructor(private readonly shell: DocsShell) {}
+  constructor(private readonly shell: DocsShell, readonly sections: Map<string, Block[]>) {}
 
   get url(): string {
     return this.shell.withFreePorts("http://127.0.0.1:9101");
@@ -44,7 +43,7 @@ class Rehearsal {
 
   /** Runs the commands of a section. */
   async follow(heading: string): Promise<void> {
-    const blocks = SECTIONS.get(heading);
+    const blocks = this.sections.get(heading);
     ok(blocks !== undefined, `the page has no commands under '${heading}'`);
     for (const { code } of blocks) await this.run(code);
     this.followed.add(heading);
@@ -109,10 +108,17 @@ class Rehearsal {
   }
 }
 
-Deno.test("recovery: each story of the runbook ends with every key that can be saved", (t) =>
+const RUNBOOKS = (await editions(isRun)).filter(({ path }) => path === "docs/recovery.md");
+equal(RUNBOOKS[0]?.name, "docs/recovery.md");
+for (const { name, text } of RUNBOOKS) {
+  const title = `recovery: each story of ${name} ends with every key that can be saved`;
+  Deno.test(title, (t) => rehearse(t, text));
+}
+
+const rehearse = (t: Deno.TestContext, runbook: string) =>
   withDirectory(async (root) => {
     await using shell = new DocsShell(root);
-    const drill = new Rehearsal(shell);
+    const drill = new Rehearsal(shell, sectionsOf(runbook));
     const all = ["n1", "n2", ...DEAD];
     // With this seed, the ring has ranges that only n3, n4 and n5 own.
     await drill.run("export DYNAMO_SEED=recovery DYNAMO_DRAIN_MS=0 DYNAMO_GOSSIP_INTERVAL_MS=100");
@@ -183,5 +189,5 @@ Deno.test("recovery: each story of the runbook ends with every key that can be s
       drill.ledger.set("user/1", "new");
     });
     await story("Without new machines", () => loseMachines("final"));
-    deepEqual(drill.followed, new Set(SECTIONS.keys()));
-  }));
+    deepEqual(drill.followed, new Set(drill.sections.keys()));
+  });

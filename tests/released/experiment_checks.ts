@@ -15,8 +15,7 @@ import { runPoint } from "../../lib/experiments/runner.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { pageOf } from "../support/markdown.ts";
 import { PROJECT } from "../support/sources.ts";
-import { FIXTURES } from "../survey/released_names.ts";
-import { type Release, releasesFrom, shareOf, type Suite } from "./released.ts";
+import { FIXTURES, type Release, releasesFrom, shareOf, type Suite } from "./released.ts";
 import { readJson, releasesWith } from "./released_fixtures.ts";
 
 const FILE = "experiments.json.br";

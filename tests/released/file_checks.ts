@@ -13,8 +13,7 @@ import { withDirectory } from "../support/live_cluster.ts";
 import { assertKeeps, FixtureTests, readJson } from "./released_fixtures.ts";
 import { until } from "../support/until.ts";
 import { PROJECT } from "../support/sources.ts";
-import { Checkout } from "../survey/checkout.ts";
-import { serveDashboard } from "../survey/dashboard_api.ts";
+import { Checkout } from "./checkout.ts";
 
 const run = (scratch: string, program: string, args: string[]) =>
   new Checkout(PROJECT, scratch).deno(["run", "-A", "-q", program, ...args]);
@@ -91,9 +90,9 @@ FILE_TESTS.add(
         const bytes = gunzipSync(Deno.readFileSync(join(dir, "dashboard", name)));
         Deno.writeFileSync(join(data, name.replace(/\.gz$/, "")), bytes);
       }
-      await using server = await serveDashboard(new Checkout(PROJECT, data), data);
+      await using server = await new Checkout(PROJECT, data).serveDashboard(data);
       const text = async (path: string, method = "GET") => {
-        const response = await fetch(`${server.announced}${path}`, { method });
+        const response = await fetch(`${server.url}${path}`, { method });
         const body = await response.text();
         assert.ok(response.ok, `${path}: ${body}`);
         return body;

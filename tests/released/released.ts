@@ -16,6 +16,9 @@ export const RELEASES = [
 export type Release = typeof RELEASES[number];
 export const LATEST = RELEASES.at(-1) as Release;
 
+/** The folder with the files that users of each release have saved. */
+export const FIXTURES = join(PROJECT, "tests", "fixtures", "interface");
+
 /** Returns the release `first` and all later ones. */
 export const releasesFrom = (first: Release): Release[] => RELEASES.slice(RELEASES.indexOf(first));
 

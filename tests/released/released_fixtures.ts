@@ -6,9 +6,8 @@ import { brotliDecompressSync } from "node:zlib";
 import { RECORDS, recordWork } from "../../tools/record_release_work.ts";
 import { madeOnce } from "../support/made_once.ts";
 import { PROJECT } from "../support/sources.ts";
-import { Checkout } from "../survey/checkout.ts";
-import { FIXTURES } from "../survey/released_names.ts";
-import { type Release, RELEASES, shareOf, type Suite } from "./released.ts";
+import { Checkout } from "./checkout.ts";
+import { FIXTURES, type Release, RELEASES, shareOf, type Suite } from "./released.ts";
 
 /** Reads and parses a `.json` or `.json.br` file. */
 export function readJson(...parts: string[]) {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { releases } from "../survey/released_names.ts";
-import { LATEST, RELEASES, shareOf } from "./released.ts";
+import { FIXTURES, LATEST, RELEASES, shareOf } from "./released.ts";
 import { storesOf } from "./released_data.ts";
 
 Deno.test("releases: every recorded release is listed, and every listed one is recorded", () => {
-  assert.deepEqual(releases(), RELEASES.toSorted());
+  const recorded = [...Deno.readDirSync(FIXTURES)].map(({ name }) => name);
+  assert.deepEqual(recorded.toSorted(), RELEASES.toSorted());
 });
 
 Deno.test("releases: test:long takes the oldest and the newest, and test:release the rest", () => {

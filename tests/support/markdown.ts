@@ -6,12 +6,13 @@ import { filesBelow, PROJECT } from "./sources.ts";
 export interface Page {
   /** The file's path from the project's root, with forward slashes. */
   readonly path: string;
+  readonly text: string;
   readonly blocks: readonly Block[];
   /** The page's text outside its code blocks. */
   readonly prose: string;
 }
 
-interface Block {
+export interface Block {
   readonly language: string;
   /**
    * The words after the language in the block's opening fence, such as `no-run` or `file=merge.ts`.
@@ -37,7 +38,7 @@ export function pageOf(path: string, text: string): Page {
     const [language = "", ...marks] = info.trim().split(/\s+/);
     return { language, marks, code: code.replaceAll(new RegExp(`^${indent}`, "gm"), "") };
   });
-  return { path, blocks, prose: text.replaceAll(FENCED, "") };
+  return { path, text, blocks, prose: text.replaceAll(FENCED, "") };
 }
 
 /** True if the tests run the block's commands. */

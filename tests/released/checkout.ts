@@ -1,28 +1,11 @@
 /** Runs the programs of a checkout by their paths. Their files go to a scratch directory. */
-import { existsSync } from "node:fs";
-import { join } from "node:path";
 
-export interface Server extends AsyncDisposable {
-  /** The text in the server's output that showed it was ready. */
-  readonly announced: string;
-  readonly signal: (signal: Deno.Signal) => void;
+interface Dashboard extends AsyncDisposable {
+  readonly url: string;
 }
 
 export class Checkout {
-  constructor(
-    readonly project: string,
-    readonly scratch: string,
-    private readonly variables: Readonly<Record<string, string>> = {},
-  ) {}
-
-  /** Returns a copy of this checkout whose programs also get these environment variables. */
-  with(variables: Readonly<Record<string, string>>): Checkout {
-    return new Checkout(this.project, this.scratch, { ...this.variables, ...variables });
-  }
-
-  has(path: string): boolean {
-    return existsSync(join(this.project, path));
-  }
+  constructor(readonly project: string, readonly scratch: string) {}
 
   /** Runs `deno` in the project's directory. */
   async deno(args: readonly string[]): Promise<{ code: number; out: string; err: string }> {
@@ -41,28 +24,28 @@ export class Checkout {
     return out;
   }
 
-  /** Starts a program, and resolves when its output matches. */
-  async serve(program: string, args: readonly string[], pattern: RegExp): Promise<Server> {
-    const child = this.command(["run", "-A", "-q", program, ...args]).spawn();
+  /** Starts a dashboard without a cluster, which keeps its runs in the directory `data`. */
+  async serveDashboard(data: string): Promise<Dashboard> {
+    const flags = ["--port", "0", "--no-cluster", "--data", data];
+    const child = this.command(["run", "-A", "-q", "main.ts", ...flags]).spawn();
     const { promise, resolve, reject } = Promise.withResolvers<string>();
     let output = "";
     const read = async (stream: ReadableStream<Uint8Array<ArrayBuffer>>) => {
       for await (const text of stream.pipeThrough(new TextDecoderStream())) {
         output += text;
-        const found = pattern.exec(output);
+        const found = /http:\/\/127\.0\.0\.1:\d+(?=\/)/.exec(output);
         if (found !== null) resolve(found[0]);
       }
     };
     let hasEnded = false;
     const ended = Promise.all([child.status, read(child.stdout), read(child.stderr)]).then(() => {
       hasEnded = true;
-      reject(new Error(`${program} ended before it served: ${output}`));
+      reject(new Error(`The dashboard ended before it served: ${output}`));
     });
     return {
-      announced: await promise,
-      signal: (signal) => child.kill(signal),
+      url: await promise,
       [Symbol.asyncDispose]: async () => {
-        if (!hasEnded) { for (const signal of ["SIGCONT", "SIGTERM"] as const) child.kill(signal); }
+        if (!hasEnded) child.kill("SIGTERM");
         await ended;
       },
     };
@@ -72,7 +55,7 @@ export class Checkout {
     return new Deno.Command(Deno.execPath(), {
       args: [...args],
       cwd: this.project,
-      env: { NO_COLOR: "1", ...this.variables },
+      env: { NO_COLOR: "1" },
       stdin: "null",
       stdout: "piped",
       stderr: "piped",
