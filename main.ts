@@ -18,7 +18,6 @@ import { LastingServer } from "./nodes/http/lasting_server.ts";
 import { onDemand } from "./nodes/http/on_demand.ts";
 import { operatingSystem } from "./nodes/system/operating_system.ts";
 import { exitAfterOutput, printError as log, printLine as print } from "./nodes/system/output.ts";
-import { holderOf } from "./nodes/system/port_holder.ts";
 import { PORT_MAX } from "./nodes/system/ports.ts";
 import { startPoints } from "./server/runs/points_child.ts";
 import { StorageError } from "./nodes/storage/storage.ts";
@@ -56,11 +55,10 @@ function readOptions(): StartOptions {
   return command.opts<StartOptions>();
 }
 
-async function refusePort(port: number): Promise<never> {
-  const holder = await holderOf(port) ?? "an unknown process";
+function refusePort(port: number): never {
   fail(
-    `Cannot listen on port ${port} of ${HOST}: it is taken by ${holder}.\n` +
-      "Stop that process, or use another port with --port (0: any free one)",
+    `Cannot listen on port ${port} of ${HOST}: it is taken.\n` +
+      "Stop the program that listens there, or use another port with --port (0: any free one)",
     EXIT_REFUSED,
   );
 }
@@ -124,7 +122,7 @@ async function main(): Promise<void> {
       warn: log,
     }, dashboard);
   } catch (error) {
-    if (error instanceof Deno.errors.AddrInUse) await refusePort(options.port);
+    if (error instanceof Deno.errors.AddrInUse) refusePort(options.port);
     throw error;
   }
   const ending = endOnSignals();

@@ -167,7 +167,7 @@ for (
   });
 }
 
-Deno.test("a port in use is rejected with the name of its owner", async () => {
+Deno.test("a port in use is rejected", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   try {
     const { port } = listener.addr;
@@ -183,7 +183,7 @@ Deno.test("a port in use is rejected with the name of its owner", async () => {
     assert.equal((await command.ended()).code, 2);
     assert.match(
       command.said.join("\n"),
-      new RegExp(`port ${port} is taken by pid ${Deno.pid} \\(.*deno`),
+      new RegExp(`port ${port} is taken\\n`),
     );
   } finally {
     listener.close();

@@ -3,7 +3,7 @@ import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { NODES_DEFAULT } from "../../nodes/config/cluster_config_file.ts";
-import { freePorts, PORT_MAX, takenPorts } from "../../nodes/system/ports.ts";
+import { freePorts, listenErrorOf, PORT_MAX } from "../../nodes/system/ports.ts";
 import { LaunchError } from "./launch_error.ts";
 import type { MemberList } from "./member_list.ts";
 
@@ -60,11 +60,15 @@ export function portsOf(members: readonly Pick<Member, "url">[]): number[] {
   return members.map(({ url }) => Number(new URL(url).port));
 }
 
-/** Throws a {@link LaunchError} if any of the ports is taken, naming the process that uses it. */
-export async function requireFree(ports: readonly number[]): Promise<void> {
-  const taken = await takenPorts(HOST, ports);
-  if (taken.length === 0) return;
-  const list = taken.map(({ port, reason }) => `\n  port ${port} is taken by ${reason}`).join("");
+/** Throws a {@link LaunchError} that lists the ports on which no node can listen, if any. */
+export function requireFree(ports: readonly number[]): void {
+  const list = ports.map((port) => {
+    const error = listenErrorOf(HOST, port);
+    if (error === null) return "";
+    const isTaken = error instanceof Deno.errors.AddrInUse;
+    return `\n  port ${port} ${isTaken ? "is taken" : `cannot be used: ${error.message}`}`;
+  }).join("");
+  if (list === "") return;
   const first = ports[0];
   const last = ports.at(-1);
   const where = first === last ? `a node on port ${first}` : `nodes on ports ${first} to ${last}`;

@@ -75,7 +75,7 @@ async function launchIn(
     const initialConfig = directory.stored === null
       ? makeInitialConfig(options, urls)
       : reopenedConfig(directory.stored, options, urls);
-    await requireFree(portsOf(currentMembers(initialConfig.members, directory.storedMemberList)));
+    requireFree(portsOf(currentMembers(initialConfig.members, directory.storedMemberList)));
     await directory.write(initialConfig);
     const spares = sparesAt(options.spares ?? [], ports);
     for (const { id } of spares) await directory.createNodeDirectory(id);

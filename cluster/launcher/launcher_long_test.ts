@@ -222,7 +222,7 @@ Deno.test("a seed always gives the same ring", async () => {
   assert.equal(rings[0], rings[1]);
 });
 
-Deno.test("a taken port and the process that uses it are named before anything starts", async () => {
+Deno.test("a taken port is named before anything starts", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   try {
     await withDirectory(async (directory) => {
@@ -230,7 +230,7 @@ Deno.test("a taken port and the process that uses it are named before anything s
       const { port } = listener.addr;
       await assert.rejects(
         launchCluster({ nodes: 3, port: port - 1, dataDir }),
-        { message: new RegExp(`port ${port} is taken by pid ${Deno.pid} `) },
+        { message: new RegExp(`port ${port} is taken\\n`) },
       );
       assert.equal(existsSync(join(dataDir, "cluster.json")), false);
     });

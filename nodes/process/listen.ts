@@ -51,7 +51,7 @@ export async function listen(
     const opened = new Port({ hostname: host, port }, serve, (message) => log.warn(message));
     return { port: opened, close: () => opened.close() };
   } catch (error) {
-    throw await explainListen(error, host, port);
+    throw explainListen(error, host, port);
   }
 }
 
@@ -118,13 +118,11 @@ function removeSocket(path: string): void {
   }
 }
 
-async function explainListen(error: unknown, host: string, port: number): Promise<unknown> {
+function explainListen(error: unknown, host: string, port: number): StartError {
   const { code, message } = error as { code?: string; message: string };
   if (error instanceof Deno.errors.AddrInUse || code === "EADDRINUSE") {
-    const holder = await whoHolds(port);
-    const byHolder = holder === null ? "" : ` by ${holder}`;
     return new StartError(
-      `Cannot listen on ${host}:${port}: the port is taken${byHolder}. Use another --port`,
+      `Cannot listen on ${host}:${port}: the port is taken. Use another --port`,
       true,
     );
   }
@@ -132,15 +130,4 @@ async function explainListen(error: unknown, host: string, port: number): Promis
   // until the network is up.
   const isTemporary = !(error instanceof Deno.errors.PermissionDenied || code === "EACCES");
   return new StartError(`Cannot listen on ${host}:${port}: ${message}`, isTemporary);
-}
-
-/**
- * Describes the process that listens on the port. Returns null if it is unknown, or if this process
- * may not read /proc.
- */
-async function whoHolds(port: number): Promise<string | null> {
-  const { state } = await Deno.permissions.query({ name: "read", path: "/proc" });
-  if (state !== "granted") return null;
-  const { holderOf } = await import("../system/port_holder.ts");
-  return await holderOf(port).catch(() => null);
 }

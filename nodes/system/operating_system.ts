@@ -12,8 +12,6 @@ interface OperatingSystem {
   readonly syncsWithoutWriteAccess: boolean;
   /** True if an open file, or the directory that holds it, can be renamed. */
   readonly renamesOpenFiles: boolean;
-  /** How to learn about other processes: from /proc, from `lsof` and `ps`, or not at all (null). */
-  readonly processTable: "proc" | "lsof" | null;
   /** The character that separates the directories in PATH. */
   readonly pathDelimiter: string;
   /** The extension of an executable's file name, such as `.exe`. */
@@ -35,7 +33,6 @@ const LINUX: OperatingSystem = {
   socketPathBytesMax: 107,
   syncsWithoutWriteAccess: true,
   renamesOpenFiles: true,
-  processTable: "proc",
   pathDelimiter: ":",
   programSuffix: "",
   temporaryVariable: "TMPDIR",
@@ -46,14 +43,13 @@ const LINUX: OperatingSystem = {
 };
 
 /** The capabilities of macOS. They also apply to the BSDs. */
-const MACOS: OperatingSystem = { ...LINUX, socketPathBytesMax: 103, processTable: "lsof" };
+const MACOS: OperatingSystem = { ...LINUX, socketPathBytesMax: 103 };
 
 const WINDOWS: OperatingSystem = {
   hasUnixSignals: false,
   socketPathBytesMax: 0,
   syncsWithoutWriteAccess: false,
   renamesOpenFiles: false,
-  processTable: null,
   pathDelimiter: ";",
   programSuffix: ".exe",
   temporaryVariable: "TMP",

@@ -1,12 +1,11 @@
 /**
- * Finds free ports for a cluster's nodes, and the processes that hold taken ones.
+ * Finds free ports for a cluster's nodes.
  *
  * Free ports are chosen below the ephemeral range, from which the operating system takes the source
  * ports of outgoing connections. While a node is down, any connection on the machine can take a
  * port of that range. Worse, a peer that keeps trying to connect to such a port can get the same
  * port as its source, and connect to itself.
  */
-import { holderOf } from "./port_holder.ts";
 
 /** The range for free ports: above common services, below Linux's and macOS's ephemeral ports. */
 const FREE_PORT_MIN = 12_000;
@@ -15,12 +14,6 @@ const FREE_PORT_MAX = 31_999;
 const SHARE_VARIABLE = "DYNAMO_FREE_PORTS_SHARE";
 export const PORT_MAX = 65_535;
 const ATTEMPTS_MAX = 2_000;
-
-interface TakenPort {
-  readonly port: number;
-  /** Why the port is unusable: the process that holds it, or the system's error. */
-  readonly reason: string;
-}
 
 /**
  * The ports most recently handed out in this process, up to a quarter of the range. They are
@@ -84,21 +77,8 @@ function freePortRange(): [least: number, most: number] {
   return [FREE_PORT_MIN + (i - 1) * size, FREE_PORT_MIN + i * size - 1];
 }
 
-/** Returns each of the ports on which this process cannot listen at `host`, with the reason. */
-export async function takenPorts(host: string, ports: readonly number[]): Promise<TakenPort[]> {
-  const taken: TakenPort[] = [];
-  for (const port of ports) {
-    const error = listenErrorOf(host, port);
-    if (error === null) continue;
-    const isInUse = error instanceof Deno.errors.AddrInUse;
-    const reason = isInUse ? await holderOf(port) ?? "an unknown process" : error.message;
-    taken.push({ port, reason });
-  }
-  return taken;
-}
-
 /** Tries to listen on the port. Returns the error, or null if the port is free. */
-function listenErrorOf(host: string, port: number): Error | null {
+export function listenErrorOf(host: string, port: number): Error | null {
   try {
     Deno.listen({ hostname: host, port }).close();
     return null;

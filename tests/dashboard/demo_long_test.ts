@@ -201,7 +201,7 @@ Deno.test("the page answers while the cluster starts, a taken port is refused, a
 
   const second = await runOwn("main.ts", ["--port", port]);
   assert.equal(second.code, 2);
-  assert.match(second.err, new RegExp(`port ${port} of 127.0.0.1: it is taken by pid \\d+`));
+  assert.match(second.err, new RegExp(`port ${port} of 127.0.0.1: it is taken`));
 
   const { code } = await dashboard.end("SIGTERM");
   assert.equal(code, 0);

@@ -12,7 +12,6 @@ import { LOCK, MARK, sweep } from "../../cluster/launcher/temporary_directories.
 import { readLines } from "../../cluster/launcher/text_lines.ts";
 import { listen } from "../../nodes/process/listen.ts";
 import { behaveAsOn, operatingSystem } from "../../nodes/system/operating_system.ts";
-import { holderOf } from "../../nodes/system/port_holder.ts";
 import { socketPathIn } from "../../nodes/process/tls_front.ts";
 import { CERT, KEY } from "../../nodes/rpc/testing/certificates.ts";
 import {
@@ -127,7 +126,7 @@ Deno.test("Windows: a paused node ends when its launcher is killed", () =>
     });
   }));
 
-Deno.test("Windows: the directory of a dead launcher is removed; a port's holder is unknown", () =>
+Deno.test("Windows: the directory of a dead launcher is removed", () =>
   withDirectory(async (root) => {
     using _ = behaveAsOn("windows");
     const directory = await Deno.makeTempDir({ dir: root, prefix: "dynamo-" });
@@ -135,8 +134,6 @@ Deno.test("Windows: the directory of a dead launcher is removed; a port's holder
     await Deno.writeTextFile(join(directory, MARK), basename(directory));
     await sweep(root);
     assert.deepEqual([...Deno.readDirSync(root)], []);
-    using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-    assert.equal(await holderOf(listener.addr.port), null);
   }));
 
 for (
