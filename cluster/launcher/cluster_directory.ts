@@ -7,11 +7,11 @@
  *     DIR/n1/identity.json, until the node's first start: see `assigned_identity.ts`
  *     DIR/members.json, once a node has joined or is gone
  *
- * The files of store format 1 have other names: see `migration/format1_cluster.ts`. A temporary
- * directory also contains a marker file: see `temporary_directories.ts`.
+ * The files of store format 1 have other names: see `migration/format1_cluster.ts`.
  */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -26,6 +26,7 @@ import {
   writeAssignedIdentity,
 } from "../../nodes/storage/disk/assigned_identity.ts";
 import { syncFile, writeDurably } from "../../nodes/storage/disk/durable_file.ts";
+import { keepScratch, type Scratch, scratchDirectory } from "../../nodes/system/scratch.ts";
 import { LaunchError } from "./launch_error.ts";
 import {
   currentMembers,
@@ -35,20 +36,12 @@ import {
 } from "./member_list.ts";
 import { NODE_DATABASE } from "./node_process.ts";
 import { ELSEWHERE, explain } from "./start_failures.ts";
-import {
-  ignoreMissing,
-  LOCK,
-  makeTemporary,
-  MARK,
-  mark,
-  sweep,
-  unmark,
-} from "./temporary_directories.ts";
 
 const INITIAL_CONFIG = "cluster.json";
 const INITIAL_CONFIG_DRAFT = "cluster.json.draft";
 const MEMBER_LIST = "members.json";
 const MEMBER_LIST_DRAFT = "members.json.draft";
+const LOCK = "launcher.lock";
 const SECRET = "secret";
 const SECRET_BYTES = 32;
 const SECRET_CHECK_INTERVAL_MS = 1_000;
@@ -67,8 +60,8 @@ export class ClusterDirectory {
 
   private constructor(
     readonly path: string,
-    /** True if the directory was created for this run, and is removed at its end. */
-    readonly temporary: boolean,
+    /** Null unless the directory was created for this run, and is removed at its end. */
+    private readonly scratch: Scratch | null,
     /** The initial configuration that an earlier launch stored here; null in a new directory. */
     readonly stored: InitialClusterConfig | null,
     /** The member list that an earlier launch stored here. */
@@ -90,21 +83,20 @@ export class ClusterDirectory {
   }
 
   private static async openLocked(path?: string): Promise<ClusterDirectory> {
-    const temporary = path === undefined;
-    const directory = temporary ? await makeTemporary() : await makeDirectory(resolve(path));
-    const lock = lockDirectory(directory);
-    try {
-      const stored = await readStored(directory);
-      const memberList = stored === null ? INITIAL_MEMBER_LIST : await readMemberList(directory);
-      if (temporary) {
-        await mark(directory);
-        await sweep(dirname(directory));
-      } else await unmark(directory);
-      return new ClusterDirectory(directory, temporary, stored, memberList, lock);
-    } catch (error) {
-      lock.close();
-      throw error;
-    }
+    using undo = new DisposableStack();
+    const scratch = path === undefined ? undo.use(scratchDirectory("cluster")) : null;
+    const directory = scratch?.path ?? await makeDirectory(resolve(path as string));
+    const lock = undo.use(lockDirectory(directory));
+    // The user may have given the temporary directory of a killed launcher, to save its data.
+    if (scratch === null) keepScratch(directory);
+    const stored = await readStored(directory);
+    const memberList = stored === null ? INITIAL_MEMBER_LIST : await readMemberList(directory);
+    undo.move();
+    return new ClusterDirectory(directory, scratch, stored, memberList, lock);
+  }
+
+  get temporary(): boolean {
+    return this.scratch !== null;
   }
 
   get initialConfigFile(): string {
@@ -207,20 +199,17 @@ export class ClusterDirectory {
   }
 
   /** Releases the lock, and removes a temporary directory. */
-  async close(): Promise<void> {
+  close(): void {
     clearInterval(this.timer);
-    // The marker file goes before the lock is released, so that no other launcher removes the
-    // directory at the same time.
-    if (this.temporary) await unmark(this.path);
     // The lock file stays. If it were removed, two launchers could each lock a file of that name.
     this.lock.truncateSync(0);
     this.lock.close();
-    if (this.temporary) await removeAll(this.path);
+    this.scratch?.[Symbol.dispose]();
   }
 }
 
 /** The files that an interrupted first start may have left beside the members' directories. */
-const UNFINISHED: readonly string[] = [LOCK, MARK, SECRET, INITIAL_CONFIG_DRAFT];
+const UNFINISHED: readonly string[] = [LOCK, SECRET, INITIAL_CONFIG_DRAFT];
 
 async function readStored(directory: string): Promise<InitialClusterConfig | null> {
   const entries = [...Deno.readDirSync(directory)];
@@ -357,7 +346,7 @@ function openLockFile(path: string): Deno.FsFile {
 }
 
 function removeAll(path: string): Promise<void> {
-  return Deno.remove(path, { recursive: true }).catch(ignoreMissing);
+  return rm(path, { recursive: true, force: true });
 }
 
 /** True if a launcher has created a cluster in this directory. */

@@ -21,7 +21,7 @@ Deno.test("a start from data writes no file that stays the same", async () => {
     try {
       await directory.write(initialConfig(port));
     } finally {
-      await directory.close();
+      directory.close();
     }
     // The inode shows whether the file was rewritten, as a write renames a new file into place.
     return (await Deno.stat(file)).ino;
@@ -45,6 +45,6 @@ Deno.test("a secret that is deleted under its cluster is put back, as an export 
     equal(await Deno.readTextFile(directory.secretFile), secret);
     equal((await Deno.stat(directory.secretFile)).mode! & 0o777, 0o600);
   } finally {
-    await directory.close();
+    directory.close();
   }
 });

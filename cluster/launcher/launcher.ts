@@ -55,7 +55,7 @@ export async function launchCluster(options: LaunchOptions): Promise<RunningClus
     }
     return await launchIn(directory, options);
   } catch (error) {
-    await directory.close();
+    directory.close();
     throw error;
   }
 }

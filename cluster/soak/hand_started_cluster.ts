@@ -170,7 +170,7 @@ export class HandStartedCluster {
   async close(): Promise<void> {
     const nodes = [...this.members.values(), ...this.strangers];
     await Promise.all(nodes.map((node) => node.end("SIGKILL")));
-    await this.directory.close();
+    this.directory.close();
   }
 
   private async begin(): Promise<void> {

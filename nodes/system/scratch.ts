@@ -4,12 +4,16 @@
  * Beside each one lies `NAME.lock`, which its process keeps locked. The system releases that lock
  * however the process ends. The lock is a file of its own, because a directory cannot be locked
  * everywhere, and Windows lets nobody else read a locked file.
+ *
+ * A directory also stays while a process holds a `*.lock` file inside it. For example, the nodes of
+ * a killed launcher end a moment after that launcher, and keep their stores locked until then.
  */
 import fs from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 
 const LOCK = ".lock";
+const DIRECTORY_KIND = "dynamo-scratch";
 
 /** A reserved path. Disposal removes whatever is there, and never throws. */
 export interface Scratch extends Disposable {
@@ -64,7 +68,9 @@ export function sweepScratch(
       const stat = Deno.lstatSync(path + LOCK);
       if (!stat.isFile || stat.uid !== Deno.uid()) throw new Error("not this user's lock");
       using lock = Deno.openSync(path + LOCK, { write: true });
-      if (!lock.tryLockSync(true)) continue;
+      if (!lock.tryLockSync(true) || hasHeldLock(path)) continue;
+      // `keepScratch` may have removed the lock file since it was opened.
+      if (!fs.existsSync(path + LOCK)) continue;
       if (fs.existsSync(path)) (remove(path) ? removed : kept).push(path);
       remove(path + LOCK);
     } catch {
@@ -76,8 +82,8 @@ export function sweepScratch(
 
 /** Creates a private directory in `parent`, and removes those that killed processes left there. */
 export function scratchDirectory(name: string, parent: string = tmpdir()): Scratch {
-  sweepScratch(parent, "dynamo-scratch");
-  const scratch = reserveScratch(join(parent, name), "dynamo-scratch");
+  sweepScratch(parent, DIRECTORY_KIND);
+  const scratch = reserveScratch(resolve(parent, name), DIRECTORY_KIND);
   try {
     Deno.mkdirSync(scratch.path, { mode: 0o700 });
   } catch (error) {
@@ -85,6 +91,21 @@ export function scratchDirectory(name: string, parent: string = tmpdir()): Scrat
     throw error;
   }
   return scratch;
+}
+
+/** If `directory` is a scratch directory, makes it an ordinary one, which no sweep removes. */
+export function keepScratch(directory: string): void {
+  const path = fs.realpathSync(directory);
+  if (path.endsWith(`.${DIRECTORY_KIND}`)) fs.rmSync(path + LOCK, { force: true });
+}
+
+function hasHeldLock(path: string): boolean {
+  if (!fs.lstatSync(path, { throwIfNoEntry: false })?.isDirectory()) return false;
+  return [...Deno.readDirSync(path)].some(({ name, isFile }) => {
+    if (!isFile || !name.endsWith(LOCK)) return hasHeldLock(join(path, name));
+    using lock = Deno.openSync(join(path, name));
+    return !lock.tryLockSync(true);
+  });
 }
 
 function namesIn(directory: string): string[] {

@@ -110,7 +110,8 @@ export async function endsWithTest(user: Installed): Promise<void> {
       try {
         if (!each.whileStarting) await task.untilOutput(/serves/);
         await until("a node has its process", hasNode);
-        const launcher = Number(await Deno.readTextFile(join(TMPDIR, ...left(), "launcher.lock")));
+        const data = left().filter((name) => !name.endsWith(".lock"));
+        const launcher = Number(await Deno.readTextFile(join(TMPDIR, ...data, "launcher.lock")));
         assert.ok(await isAlive(launcher));
         // Kill the whole process group, as a CI runner would.
         if (each.exit === 137) Deno.kill(-task.pid, "SIGKILL");

@@ -5,10 +5,9 @@
 import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
-import { LOCK, MARK, sweep } from "../../cluster/launcher/temporary_directories.ts";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
 import { listen } from "../../nodes/process/listen.ts";
 import { behaveAsOn, operatingSystem } from "../../nodes/system/operating_system.ts";
@@ -124,16 +123,6 @@ Deno.test("Windows: a paused node ends when its launcher is killed", () =>
       await child.status;
       await until("the node ends", async () => !await isAlive(Number(pid)));
     });
-  }));
-
-Deno.test("Windows: the directory of a dead launcher is removed", () =>
-  withDirectory(async (root) => {
-    using _ = behaveAsOn("windows");
-    const directory = await Deno.makeTempDir({ dir: root, prefix: "dynamo-" });
-    await Deno.writeTextFile(join(directory, LOCK), "");
-    await Deno.writeTextFile(join(directory, MARK), basename(directory));
-    await sweep(root);
-    assert.deepEqual([...Deno.readDirSync(root)], []);
   }));
 
 for (
