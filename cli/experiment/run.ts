@@ -4,7 +4,6 @@
  */
 import { join } from "node:path";
 import type { Engine, Prepared } from "../../lib/experiments/experiment.ts";
-import { pictureOf } from "../../lib/experiments/report/picture.ts";
 import { listHtml } from "../../lib/experiments/report/report_list.ts";
 import type { PointResult, Result } from "../../lib/experiments/report/result.ts";
 import {
@@ -177,14 +176,6 @@ export async function runAllInto(
       path: `${prepared.experiment.name}/report.html`,
     }));
     await Deno.writeTextFile(join(out, "index.html"), listHtml(reports));
-    const pictures = reports.map(({ experiment, result }) => [
-      experiment.name,
-      pictureOf(experiment.plots, result),
-    ]);
-    await Deno.writeTextFile(
-      join(out, "pictures.json"),
-      JSON.stringify(Object.fromEntries(pictures)) + "\n",
-    );
   }
   return listed;
 }
