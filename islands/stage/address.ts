@@ -114,12 +114,6 @@ export class Address {
   }
 
   private async show(): Promise<void> {
-    // `#start` redirects to the form that starts a cluster, unless this is a static site, which has
-    // none.
-    const launcher = document.querySelector<HTMLAnchorElement>("nav a[href$='/clusters']");
-    if (location.hash === "#start" && launcher !== null) {
-      return location.replace(`${launcher.href}#start`);
-    }
     if (present() === this.shown) return;
     this.shown = present();
     const { stage } = this;

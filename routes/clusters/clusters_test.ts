@@ -32,8 +32,7 @@ Deno.test("the stage leads to a real cluster once there is one", async () => {
 
 Deno.test("a preset fills the form without scripts", async () => {
   const { ask } = dashboardFixture();
-  const released = await ask("/?preset=original-writes");
-  const page = await (await ask(released.headers.get("location"))).text();
+  const page = await (await ask("/clusters?preset=original-writes")).text();
   assert.match(page, /name="nodes"[^>]*value="8"/);
   assert.match(page, /name="latency"[^>]*value="W=uniform\(0,20\);A=0;R=uniform\(0,20\);S=0;/);
   assert.match(page, /href="\/experiments\/table-1"/);

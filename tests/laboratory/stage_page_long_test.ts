@@ -248,8 +248,6 @@ testInBrowser("the stage", ["--no-cluster"], {
     await wrong.waitForSelector("[role=alert]:has-text('w must be a whole number')");
     await page.click("footer >> text=Glossary");
     await checkPage(page, "the glossary");
-    const released = await open("/#start");
-    await released.waitForURL("**/clusters#start");
   },
 
   "each view plays its example, is calm, fills a hall, and keeps what was chosen": async (
