@@ -8,13 +8,10 @@ import { FailureText } from "./failure_text.tsx";
 export function ProblemNote({ problem }: { readonly problem: Problem | null }) {
   if (problem === null) return null;
   const { title, detail, needed, got, unreachable, definite } = problem;
-  // The API's quorum errors say "replica", for compatibility. The pages say "node".
-  const reworded = (text: string) =>
-    needed === undefined ? text : text.replace(/\breplica(s?)\b/g, "node$1");
   return (
     <div class="problem" role="alert">
-      <strong>{reworded(title)}</strong>
-      {detail !== undefined && <FailureText text={reworded(detail)} />}
+      <strong>{title}</strong>
+      {detail !== undefined && <FailureText text={detail} />}
       {needed !== undefined && (
         <p>
           {needed} needed, {got ?? 0} received
