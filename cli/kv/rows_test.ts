@@ -1,6 +1,6 @@
 /** Tests how `kv load` reads CSV and JSON lines. */
 import { deepEqual, equal, match, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readerOf } from "./load.ts";
 
 /** Returns `[line, key, value]` for each good row, and `[line, reason]` for each bad one. */
@@ -15,7 +15,7 @@ function read(text, columns = { key: "id" }) {
   return rows;
 }
 
-Deno.test("kv load: any cells come back unchanged, with their lines, however they are saved", () => {
+Deno.test("kv load: any cells come back unchanged, with their lines, however they are saved", async () => {
   const cell = fc.string({ unit: fc.constantFrom(...'07a #é,;|\t"\r\n\ufeff'), maxLength: 5 });
   const key = fc.oneof(
     fc.constantFrom("007", "max", "#tag", "Total"),
@@ -29,7 +29,7 @@ Deno.test("kv load: any cells come back unchanged, with their lines, however the
     hasEmptyRows: fc.boolean(),
     hasLastEnd: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(cell, key, cell)), format, (rows, saved) => {
       const { delimiter, newline, title, quotesAll, hasEmptyRows, hasLastEnd } = saved;
       const written = (each) =>

@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { COUNTER, totalOf, withAmount } from "./counter.ts";
 import { decode, encode, type Mergeable } from "./mergeable.ts";
 import {
@@ -53,24 +53,26 @@ const countersOf = (history: readonly Step[]) =>
   statesOf(COUNTER, history, (state, { writer, amount }) => withAmount(state, writer, amount));
 
 function testLaws<S>(kind: Mergeable<S>, statesFrom: (history: readonly Step[]) => S[]): void {
-  Deno.test(`${kind.type}: merging is commutative, associative and idempotent`, () => {
+  Deno.test(`${kind.type}: merging is commutative, associative and idempotent`, async () => {
     const { merge, empty } = kind;
     const same = (a: S, b: S) => equal(encode(kind, a), encode(kind, b));
-    fc.assert(fc.property(HISTORY, fc.nat(), fc.nat(), fc.nat(), (history, ...picks) => {
-      const states = statesFrom(history);
-      const [a, b, c] = picks.map((pick) => states[pick % states.length]) as [S, S, S];
-      same(merge(a, b), merge(b, a));
-      same(merge(merge(a, b), c), merge(a, merge(b, c)));
-      same(merge(a, a), a);
-      same(merge(a, empty), a);
-      deepEqual(decode(kind, encode(kind, a)), a);
-    }));
+    await fc.assert(
+      fc.property(HISTORY, fc.tuple(fc.nat(), fc.nat(), fc.nat()), (history, picks) => {
+        const states = statesFrom(history);
+        const [a, b, c] = picks.map((pick) => states[pick % states.length]) as [S, S, S];
+        same(merge(a, b), merge(b, a));
+        same(merge(merge(a, b), c), merge(a, merge(b, c)));
+        same(merge(a, a), a);
+        same(merge(a, empty), a);
+        deepEqual(decode(kind, encode(kind, a)), a);
+      }),
+    );
   });
 }
 testLaws(SET, setsOf);
 testLaws(COUNTER, countersOf);
 
-Deno.test("set: an element is there if no removal has seen one of its additions", () => {
+Deno.test("set: an element is there if no removal has seen one of its additions", async () => {
   // The reference model is a naive set, which keeps every addition and every removal.
   type Model = { added: Set<Step>; removed: Set<Step> };
   const model = {
@@ -82,7 +84,7 @@ Deno.test("set: an element is there if no removal has seen one of its additions"
   };
   const live = ({ added, removed }: Model) =>
     [...new Set([...added.difference(removed)].map(({ element }) => element))].sort();
-  fc.assert(fc.property(HISTORY, (history) => {
+  await fc.assert(fc.property(HISTORY, (history) => {
     const models = statesOf(model, history, (state, step) => {
       const seen = [...state.added].filter(({ element }) => element === step.element);
       if (step.amount > 0) state.added.add(step);
@@ -95,8 +97,8 @@ Deno.test("set: an element is there if no removal has seen one of its additions"
   }));
 });
 
-Deno.test("counter: each amount counts once, however often its state is merged", () => {
-  fc.assert(fc.property(HISTORY, (history) => {
+Deno.test("counter: each amount counts once, however often its state is merged", async () => {
+  await fc.assert(fc.property(HISTORY, (history) => {
     const sum = history.reduce((all, { amount }) => all + amount, 0);
     equal(totalOf(countersOf(history).reduce(COUNTER.merge)), sum);
   }));

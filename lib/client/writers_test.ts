@@ -1,5 +1,5 @@
 import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CounterWriter, DynamoClient, resolveCounter, resolveSet, SetWriter } from "./mod.ts";
 
 const FATES = ["ok", "stale", "refused", "lost", "unanswered"] as const;
@@ -41,7 +41,7 @@ function storeWith(fates: Fate[], siblings = new Map<number, string>()): DynamoC
 Deno.test("writers: concurrent calls count once, under stale reads and lost answers", async () => {
   const calls = fc.array(fc.tuple(fc.nat(1), fc.integer({ min: -99, max: 99 })));
   const faults = fc.array(fc.constantFrom(...FATES), { maxLength: 40, size: "max" });
-  await fc.assert(fc.asyncProperty(calls, faults, async (amounts, fates) => {
+  await fc.assert(fc.property(calls, faults, async (amounts, fates) => {
     const client = storeWith([...fates]);
     const writers = [new CounterWriter(client, "k"), new CounterWriter(client, "k")];
     await Promise.all(amounts.map(async ([index, amount]) => {
@@ -71,7 +71,7 @@ Deno.test("writers: a retry does not add again what another writer has removed",
 
 Deno.test("writers: any text is an element, also after a stale read", async () => {
   const texts = fc.uniqueArray(fc.string({ unit: "binary" }), { minLength: 1, maxLength: 4 });
-  await fc.assert(fc.asyncProperty(texts, async (elements) => {
+  await fc.assert(fc.property(texts, async (elements) => {
     const client = storeWith(["ok", "ok", "stale"]);
     const writer = new SetWriter(client, "k");
     await Promise.all(elements.map((element) => writer.add(element)));

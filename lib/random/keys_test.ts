@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SeededRandom } from "./seeded.ts";
 import {
   among,
@@ -25,8 +25,8 @@ function counts(chooser: ReturnType<typeof uniform>, draws: number): Map<string,
   return found;
 }
 
-Deno.test("every chosen key exists, even after inserts", () => {
-  fc.assert(
+Deno.test("every chosen key exists, even after inserts", async () => {
+  await fc.assert(
     fc.property(patterns, fc.integer({ min: 1, max: 300 }), fc.nat(30), (pattern, count, more) => {
       const chooser = keyChooser(pattern, count);
       const inserted = Array.from({ length: more }, () => chooser.insert());

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Shape } from "./distribution.ts";
 import {
   empiricalDistribution,
@@ -52,8 +52,8 @@ const mixture: fc.Arbitrary<Shape> = fc.array(fc.tuple(fc.integer({ min: 1, max:
   };
 });
 
-Deno.test("a formatted spec parses to the same shape, with the same draws", () => {
-  fc.assert(fc.property(fc.oneof(family, mixture), fc.nat(), (shape, seed) => {
+Deno.test("a formatted spec parses to the same shape, with the same draws", async () => {
+  await fc.assert(fc.property(fc.oneof(family, mixture), fc.nat(), (shape, seed) => {
     const spec = parseDistribution(parseLegs(specOf(shape)).W.spec);
     assert.deepEqual(spec.shape, shape);
     const first = spec.sample(SeededRandom.from(seed));
@@ -229,7 +229,7 @@ Deno.test("errors name the position, what was found and what is allowed", () => 
   );
 });
 
-Deno.test("no text makes the parser fail in any other way", () => {
+Deno.test("no text makes the parser fail in any other way", async () => {
   const pieces = [
     "mix(",
     "exp(",
@@ -246,7 +246,7 @@ Deno.test("no text makes the parser fail in any other way", () => {
     " ",
     "x",
   ];
-  fc.assert(fc.property(fc.array(fc.constantFrom(...pieces), { maxLength: 12 }), (parts) => {
+  await fc.assert(fc.property(fc.array(fc.constantFrom(...pieces), { maxLength: 12 }), (parts) => {
     try {
       assert.ok(parseLegs(parts.join("")).spec.length > 0);
     } catch (error) {

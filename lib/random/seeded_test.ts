@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SeededRandom } from "./seeded.ts";
 
 const draws = (random: SeededRandom, count = 8) =>
@@ -14,8 +14,8 @@ Deno.test("the sequence of a seed is a contract: shared links replay it", () => 
   assert.deepEqual(draws(SeededRandom.from(42), 3), [3851837853, 3122591780, 1348550550]);
 });
 
-Deno.test("a child does not depend on what its parent or siblings have drawn", () => {
-  fc.assert(fc.property(fc.string(), fc.string(), fc.nat(20), (seed, name, count) => {
+Deno.test("a child does not depend on what its parent or siblings have drawn", async () => {
+  await fc.assert(fc.property(fc.string(), fc.string(), fc.nat(20), (seed, name, count) => {
     const parent = SeededRandom.from(seed);
     const before = draws(parent.child(name));
     draws(parent, count);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LatencyRecorder, RECORDED_MS_MAX } from "./histogram.ts";
 
 const latencies = fc.array(fc.double({ min: 0, max: 5_000, noNaN: true }), {
@@ -25,8 +25,8 @@ const near = (
     `${measured} is not within ${relative} of ${expected}`,
   );
 
-Deno.test("percentiles equal those of the sorted latencies, to 0.1% and a microsecond", () => {
-  fc.assert(fc.property(latencies, fc.integer({ min: 0, max: 1_000 }), (values, permille) => {
+Deno.test("percentiles equal those of the sorted latencies, to 0.1% and a microsecond", async () => {
+  await fc.assert(fc.property(latencies, fc.integer({ min: 0, max: 1_000 }), (values, permille) => {
     const percent = permille / 10;
     const sorted = values.toSorted((a, b) => a - b);
     const rank = Math.max(1, Math.ceil(percent / 100 * sorted.length - 1e-9));
@@ -34,8 +34,8 @@ Deno.test("percentiles equal those of the sorted latencies, to 0.1% and a micros
   }));
 });
 
-Deno.test("mean and standard deviation are exact", () => {
-  fc.assert(fc.property(latencies, (values) => {
+Deno.test("mean and standard deviation are exact", async () => {
+  await fc.assert(fc.property(latencies, (values) => {
     const recorder = recorded(values);
     const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
     const variance = values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / values.length;
@@ -46,8 +46,8 @@ Deno.test("mean and standard deviation are exact", () => {
   }));
 });
 
-Deno.test("adding a recorder, sent as JSON, equals recording everything in one", () => {
-  fc.assert(fc.property(latencies, latencies, (first, second) => {
+Deno.test("adding a recorder, sent as JSON, equals recording everything in one", async () => {
+  await fc.assert(fc.property(latencies, latencies, (first, second) => {
     const sum = recorded(first);
     sum.add(JSON.parse(JSON.stringify(recorded(second).snapshot())));
     const whole = recorded([...first, ...second]);
@@ -61,8 +61,8 @@ Deno.test("adding a recorder, sent as JSON, equals recording everything in one",
   }));
 });
 
-Deno.test("buckets are contiguous, equally wide except the last, and hold every latency", () => {
-  fc.assert(fc.property(latencies, (values) => {
+Deno.test("buckets are contiguous, equally wide except the last, and hold every latency", async () => {
+  await fc.assert(fc.property(latencies, (values) => {
     const recorder = recorded(values);
     const buckets = recorder.buckets(20);
     assert.ok(buckets.length <= 21);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BOUNDS_MS, bucketOf, latencyCounts, quantileMs, totalOf } from "./latency_counts.ts";
 
 function countsOf(latencies: readonly number[]) {
@@ -21,9 +21,9 @@ Deno.test("latency counts: bounds ascend by at most 5%, and include Prometheus' 
   assert.equal(bucketOf(60_000), BOUNDS_MS.length);
 });
 
-Deno.test("latency counts: the merged quantile of two nodes is that of all their requests", () => {
+Deno.test("latency counts: the merged quantile of two nodes is that of all their requests", async () => {
   const latencies = fc.array(fc.double({ min: 0.02, max: 9_000, noNaN: true }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       latencies,
       latencies,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { QuantileSketch } from "./quantile_sketch.ts";
 
 const values = fc.array(
@@ -13,8 +13,8 @@ function sketchOf(given: readonly number[]): QuantileSketch {
   return sketch;
 }
 
-Deno.test("quantiles equal those of the sorted values, to a bucket's width; below 0 is 0", () => {
-  fc.assert(fc.property(values, fc.integer({ min: 1, max: 1_000 }), (given, permille) => {
+Deno.test("quantiles equal those of the sorted values, to a bucket's width; below 0 is 0", async () => {
+  await fc.assert(fc.property(values, fc.integer({ min: 1, max: 1_000 }), (given, permille) => {
     const sorted = given.map((value) => Math.max(0, value)).sort((a, b) => a - b);
     const rank = Math.ceil(permille / 1_000 * sorted.length);
     const expected = sorted[rank - 1] as number;
@@ -23,8 +23,8 @@ Deno.test("quantiles equal those of the sorted values, to a bucket's width; belo
   }));
 });
 
-Deno.test("the share up to a value is correct, and exact at 0", () => {
-  fc.assert(fc.property(values, fc.double({ min: 0, max: 1e6, noNaN: true }), (given, at) => {
+Deno.test("the share up to a value is correct, and exact at 0", async () => {
+  await fc.assert(fc.property(values, fc.double({ min: 0, max: 1e6, noNaN: true }), (given, at) => {
     const sketch = sketchOf(given);
     const shareUpTo = (limit: number) =>
       given.filter((value) => value <= limit).length / given.length;
@@ -36,8 +36,8 @@ Deno.test("the share up to a value is correct, and exact at 0", () => {
   }));
 });
 
-Deno.test("sketches merge in any order", () => {
-  fc.assert(fc.property(values, values, (a, b) => {
+Deno.test("sketches merge in any order", async () => {
+  await fc.assert(fc.property(values, values, (a, b) => {
     const sum = sketchOf(a);
     sum.merge(sketchOf(b).counts);
     const other = sketchOf(b);

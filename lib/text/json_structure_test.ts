@@ -1,5 +1,5 @@
 import { deepEqual, doesNotMatch, equal, ok, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DENSE_JSON, screenedJson, SPARSE_JSON } from "./json_structure.ts";
 
 const FLAT = { ...SPARSE_JSON, smallCharactersMax: 0, isFlat: true };
@@ -56,7 +56,7 @@ Deno.test("JSON structure: a flat text loses only what is nested, and keeps its 
   }
 });
 
-Deno.test("JSON structure: a flat text is refused if and only if the parser refuses it", () => {
+Deno.test("JSON structure: a flat text is refused if and only if the parser refuses it", async () => {
   const pieces = [
     ..."[]{},:\"\\ \t\r\n\0\x1f\x7f\u00a0\u2028-+.019eEux/'",
     ...["", "[]", "{}", '"a"', '"a":', "\\u00e9", "\\u00g9", "\\n", "true", "nul", "1e+5", "-0.5"],
@@ -87,7 +87,7 @@ Deno.test("JSON structure: a flat text is refused if and only if the parser refu
     if (expected !== "SyntaxError") doesNotMatch(screened, /^\{"v":\[\s*[^\s\]]/);
     seen[expected === "SyntaxError" ? "broken" : "valid"]++;
   };
-  fc.assert(fc.property(texts, agrees), { numRuns: 5_000 });
+  await fc.assert(fc.property(texts, agrees), { numRuns: 5_000 });
   ok(seen.valid > 1_000 && seen.broken > 1_000, JSON.stringify(seen));
 });
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { legDelayMs, type Legs, parseLegs } from "../random/latency.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import published from "../experiments/data/pbs.json" with { type: "json" };
@@ -192,8 +192,8 @@ Deno.test("a put to a replica at W=3 of N=4, legs uniform(0,20): 20 ms, not the 
   within(mean("proxy"), 22.6, 0.01, "proxy");
 });
 
-Deno.test("strict quorums are always consistent, and larger quorums are never staler", () => {
-  fc.assert(
+Deno.test("strict quorums are always consistent, and larger quorums are never staler", async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 6 }),
       fc.constantFrom(...WARS_COORDINATORS),

@@ -1,5 +1,5 @@
 import { deepEqual, equal, notEqual, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Clock } from "../../lib/dynamo/versions/clock.ts";
 import type { CausalContext } from "../../lib/dynamo/versions/versions.ts";
 import { TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
@@ -19,14 +19,14 @@ const context: fc.Arbitrary<CausalContext> = fc.record(
 );
 const key = fc.string({ minLength: 1, unit: "grapheme" });
 
-Deno.test("opening a token gives its context back", () => {
-  fc.assert(fc.property(key, context, (key, context) => {
+Deno.test("opening a token gives its context back", async () => {
+  await fc.assert(fc.property(key, context, (key, context) => {
     deepEqual(tokens.open(key, tokens.seal(key, context).token), { context });
   }));
 });
 
-Deno.test("a token can carry the fastest replica, which does not change the tag", () => {
-  fc.assert(fc.property(key, context, (key, context) => {
+Deno.test("a token can carry the fastest replica, which does not change the tag", async () => {
+  await fc.assert(fc.property(key, context, (key, context) => {
     const plain = tokens.seal(key, context);
     const hinted = tokens.seal(key, context, "n3");
     deepEqual(tokens.open(key, hinted.token), { context, fastest: "n3" });
@@ -35,14 +35,18 @@ Deno.test("a token can carry the fastest replica, which does not change the tag"
   }));
 });
 
-Deno.test("a token with any bit flipped is refused", () => {
-  fc.assert(fc.property(context, fc.nat(), fc.integer({ min: 0, max: 7 }), (context, at, bit) => {
-    const bytes = Uint8Array.fromBase64(tokens.seal("k", context).token, { alphabet: "base64url" });
-    const index = at % bytes.length;
-    bytes[index] = (bytes[index] as number) ^ (1 << bit);
-    const changed = bytes.toBase64({ alphabet: "base64url", omitPadding: true });
-    throws(() => tokens.open("k", changed), TokenError);
-  }));
+Deno.test("a token with any bit flipped is refused", async () => {
+  await fc.assert(
+    fc.property(context, fc.nat(), fc.integer({ min: 0, max: 7 }), (context, at, bit) => {
+      const bytes = Uint8Array.fromBase64(tokens.seal("k", context).token, {
+        alphabet: "base64url",
+      });
+      const index = at % bytes.length;
+      bytes[index] = (bytes[index] as number) ^ (1 << bit);
+      const changed = bytes.toBase64({ alphabet: "base64url", omitPadding: true });
+      throws(() => tokens.open("k", changed), TokenError);
+    }),
+  );
 });
 
 Deno.test("a token with any character replaced is refused, spare bits of the last one included", () => {

@@ -1,5 +1,5 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   bytesOf,
   type Message,
@@ -22,12 +22,12 @@ function encoded(messages: readonly Message[]): Uint8Array {
   return new Uint8Array(piecesOf(messages).flatMap((piece) => [...piece]));
 }
 
-Deno.test("large values are beside the JSON, in any order and number, however the bytes arrive", () => {
+Deno.test("large values are beside the JSON, in any order and number, however the bytes arrive", async () => {
   // The last value's bytes include a record separator and a line break, which frame messages.
   const value = fc.constantFrom("aGk=", null, valueOf(13_000, 1), valueOf(20_000, 7));
   const message = fc.record({ note: fc.string(), list: fc.array(fc.record({ value })) });
   const pieces = fc.array(fc.integer({ min: 1, max: 30_000 }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(message, { maxLength: 4 }), pieces, (given, lengths) => {
       const messages = given.map(messageOf);
       const data = encoded(messages);

@@ -1,10 +1,10 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LineSplitter } from "./line_splitter.ts";
 
-Deno.test("lines do not depend on the pieces in which the text arrives", () => {
+Deno.test("lines do not depend on the pieces in which the text arrives", async () => {
   const text = fc.array(fc.constantFrom("a", "bc", "\n", "\n\n", "ü"), { maxLength: 40 });
-  fc.assert(fc.property(text, (pieces) => {
+  await fc.assert(fc.property(text, (pieces) => {
     const whole = pieces.join("");
     const splitter = new LineSplitter(1_000);
     const lines = pieces.flatMap((piece) => splitter.take(piece));

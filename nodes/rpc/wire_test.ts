@@ -1,7 +1,7 @@
 /** Tests that one node reads back exactly what another wrote, wherever the stream is split. */
 import { deepEqual, equal } from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import { EncodedSiblings } from "../codec/encoded_siblings.ts";
 import { type Message, MessageReader, parseMessage, piecesOf } from "./attachments.ts";
@@ -120,13 +120,13 @@ function checkRequests(calls: readonly [number, PeerRequest][], sizes: readonly 
   deepEqual(arrived.map(parseMessage), structuredClone(sent));
 }
 
-Deno.test("any requests, cut anywhere, are read back equal", () => {
+Deno.test("any requests, cut anywhere, are read back equal", async () => {
   const calls = fc.array(fc.tuple(count, request), { minLength: 1, maxLength: 5 });
-  fc.assert(fc.property(calls, pieceSizes, checkRequests), RUNS);
+  await fc.assert(fc.property(calls, pieceSizes, checkRequests), RUNS);
 });
 
-Deno.test("a put that brings its siblings encoded is the same on the wire, and to a fault", () => {
-  fc.assert(
+Deno.test("a put that brings its siblings encoded is the same on the wire, and to a fault", async () => {
+  await fc.assert(
     fc.property(request.filter(({ method }) => method === "replica.put"), (put) => {
       const shared = { ...put, encoded: new EncodedSiblings(put.siblings) };
       const bytes = (each: PeerRequest) => Buffer.concat(piecesOf([writer.request(1, each)]));
@@ -137,9 +137,9 @@ Deno.test("a put that brings its siblings encoded is the same on the wire, and t
   );
 });
 
-Deno.test("any replies, cut anywhere, are read back equal", () => {
+Deno.test("any replies, cut anywhere, are read back equal", async () => {
   const replies = fc.array(fc.tuple(count, reply), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(replies, pieceSizes, (replies, sizes) => {
       const arrived = carried(replies.map(([id, each]) => writer.reply(`${id}`, each)), sizes);
       const sent = replies.map(([id, reply]) => ({ id, answer: { kind: "reply", reply } }));

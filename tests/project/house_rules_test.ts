@@ -62,6 +62,15 @@ Deno.test("house: no test is skipped or focused", async () => {
   assert.deepEqual(violations(files, banned, (source) => source.isTest), []);
 });
 
+Deno.test("house: every property is awaited, or its test would end before it is checked", async () => {
+  const files = await sources();
+  const hasProperty = ({ code }: Source) => /\bfc\.assert\(/.test(code);
+  assert.ok(files.filter(hasProperty).length > 20, "the rule must apply to some files");
+  assert.deepEqual(violations(files, /(?<!await )\bfc\.assert\(/, hasProperty), []);
+  const otherImport = /(?<!^import \* as fc )from\s"fast-check"/;
+  assert.deepEqual(violations(files, otherImport, () => true), []);
+});
+
 Deno.test("house: no suppression of the compiler or the linter without a reason", async () => {
   const files = (await sources()).filter(({ path }) =>
     path !== "tests/project/house_rules_test.ts"

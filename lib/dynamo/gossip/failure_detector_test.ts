@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { silenceIntervalsMax } from "../../health/time_bounds.ts";
 import { FailureDetector, phiOf } from "./failure_detector.ts";
 
@@ -11,12 +11,12 @@ function detector(): FailureDetector {
   return made;
 }
 
-Deno.test("detector: phi is -log10 of the normal tail, and rises with the time without heartbeats", () => {
+Deno.test("detector: phi is -log10 of the normal tail, and rises with the time without heartbeats", async () => {
   // A normal distribution's tails beyond 1, 2 and 3 deviations are 0.1587, 0.0228 and 0.00135.
   for (const [y, tail] of [[1, 0.1587], [2, 0.0228], [3, 0.00135]] as const) {
     assert.ok(Math.abs(phiOf(y, 0, 1) + Math.log10(tail)) < 0.05, `${y}`);
   }
-  fc.assert(fc.property(fc.double({ min: -50, max: 50, noNaN: true }), (y) => {
+  await fc.assert(fc.property(fc.double({ min: -50, max: 50, noNaN: true }), (y) => {
     assert.ok(phiOf(y, 0, 1) >= 0 && phiOf(y + 0.5, 0, 1) >= phiOf(y, 0, 1));
   }));
 });
@@ -33,9 +33,9 @@ Deno.test("detector: a node is up with regular heartbeats, down without, and up 
   assert.ok(made.isUp("a", 32 * SECOND));
 });
 
-Deno.test("detector: whatever gaps it has seen, it believes a node down after the stated silence", () => {
+Deno.test("detector: whatever gaps it has seen, it believes a node down after the stated silence", async () => {
   const gaps = fc.array(fc.constantFrom(0, 0.5, 1, 6, 30, 600), { maxLength: 120 });
-  fc.assert(
+  await fc.assert(
     fc.property(gaps, fc.constantFrom(0.5, 3, 8, 10, 16, 100), (seconds, phiThreshold) => {
       const made = new FailureDetector({ phiThreshold, phiWindow: 100 });
       made.watch("a", SECOND, 0);

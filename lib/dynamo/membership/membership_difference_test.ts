@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { boundaryOf } from "../ring/position.ts";
 import {
   differingParts,
@@ -69,9 +69,9 @@ Deno.test("difference: a new era reaches the side that has not heard of it", () 
   assert.ok(isEmptyState(entriesIn(one, parts, entriesIn(other, parts))));
 });
 
-Deno.test("difference: what both sides exchange is all in which they differ", () => {
+Deno.test("difference: what both sides exchange is all in which they differ", async () => {
   const changes = fc.uniqueArray(fc.nat(PARTITIONS - 1), { maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(changes, changes, (mine, theirs) => {
       const [one, other] = [stateOf(mine), stateOf(theirs)];
       const parts = differingParts(partDigestsOf(one), partDigestsOf(other));

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SeededRandom } from "../../random/seeded.ts";
 import { makeInitialRing } from "../ring/initial_ring.ts";
 import {
@@ -63,10 +63,10 @@ Deno.test("merkle: the last position of a range falls into its last leaf", () =>
   }
 });
 
-Deno.test("merkle: an exchange finds exactly the leaves of the keys that differ", () => {
+Deno.test("merkle: an exchange finds exactly the leaves of the keys that differ", async () => {
   const keys = fc.uniqueArray(fc.integer({ min: 0, max: 4_999 }), { maxLength: 60 });
   const counts = fc.constantFrom(1, 128, 4_096, 65_536);
-  fc.assert(fc.property(counts, keys, keys, (count, common, changed) => {
+  await fc.assert(fc.property(counts, keys, keys, (count, common, changed) => {
     const [a, b] = [oneOf(count), oneOf(count)];
     const offset = count === 1 ? 0 : 5_000;
     const placeOf = (n: number): Position => boundaryOf(offset + n, count * 5_000);

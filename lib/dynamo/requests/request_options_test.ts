@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { clusterConfig } from "../types/config.ts";
 import { resolveOptions, utf8Length, validateRequest, whyFull } from "./request_options.ts";
 
-Deno.test("options: computed UTF-8 lengths match those of TextEncoder", () => {
-  fc.assert(fc.property(fc.string({ unit: "grapheme" }), (text) => {
+Deno.test("options: computed UTF-8 lengths match those of TextEncoder", async () => {
+  await fc.assert(fc.property(fc.string({ unit: "grapheme" }), (text) => {
     assert.equal(utf8Length(text), new TextEncoder().encode(text).length);
   }));
   const edges = [0x7f, 0x80, 0x7ff, 0x800, 0xd7ff, 0xe000, 0xffff, 0x10000, 0x10ffff];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isWithin, Ownership, registersOf, requireSuccession } from "./ownership.ts";
 import { boundaryOf } from "./position.ts";
 import type { RangeRegister, Segment } from "./ring_state.ts";
@@ -25,8 +25,8 @@ function pointwise(ownership: Ownership): string[] {
   });
 }
 
-Deno.test("ownership: merging is independent of order and repetition", () => {
-  fc.assert(fc.property(fc.array(registers, { maxLength: 8 }), fc.nat(), (news, turn) => {
+Deno.test("ownership: merging is independent of order and repetition", async () => {
+  await fc.assert(fc.property(fc.array(registers, { maxLength: 8 }), fc.nat(), (news, turn) => {
     const one = new Ownership(initial(), "a");
     const other = new Ownership(initial(), "b");
     for (const each of news) one.merge(each);
@@ -43,8 +43,8 @@ Deno.test("ownership: merging is independent of order and repetition", () => {
   }));
 });
 
-Deno.test("ownership: at every point the highest epoch wins, then the lower owner ids", () => {
-  fc.assert(fc.property(fc.array(registers, { maxLength: 8 }), (news) => {
+Deno.test("ownership: at every point the highest epoch wins, then the lower owner ids", async () => {
+  await fc.assert(fc.property(fc.array(registers, { maxLength: 8 }), (news) => {
     const ownership = new Ownership(initial(), "a");
     for (const each of news) ownership.merge(each);
     pointwise(ownership).forEach((found, part) => {
@@ -86,13 +86,13 @@ Deno.test("ownership: a range is filled only as long as the node owns it", () =>
   assert.equal(ownership.list[1]?.filled, undefined);
 });
 
-Deno.test("ownership: no register from a peer violates the rules of succession", () => {
+Deno.test("ownership: no register from a peer violates the rules of succession", async () => {
   const marks = fc.record({
     part: fc.constantFrom(0, 2, 5),
     epoch: fc.integer({ min: 1, max: 4 }),
   });
   const merges = fc.array(fc.tuple(registers, marks), { maxLength: 8 });
-  fc.assert(fc.property(merges, (all) => {
+  await fc.assert(fc.property(merges, (all) => {
     const ownership = new Ownership(initial(), "a");
     for (const [register, { part, epoch }] of all) {
       const before = [...ownership.list];

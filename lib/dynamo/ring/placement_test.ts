@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { dealtRing } from "../../../tests/core/dealt_ring.ts";
 import { Placement } from "./placement.ts";
 import { Ring } from "./ring.ts";
@@ -7,8 +7,8 @@ import type { RangeRegister, Segment } from "./ring_state.ts";
 
 const IDS = ["n1", "n2", "n3", "n4", "n5", "n6"];
 
-Deno.test("placement: the first N healthy nodes, with each fallback for a different primary", () => {
-  fc.assert(fc.property(fc.subarray(IDS), fc.nat(31), fc.boolean(), (down, range, sloppy) => {
+Deno.test("placement: the first N healthy nodes, with each fallback for a different primary", async () => {
+  await fc.assert(fc.property(fc.subarray(IDS), fc.nat(31), fc.boolean(), (down, range, sloppy) => {
     const over = dealtRing(IDS);
     const primaries = over.primaries(range);
     const self = primaries.find((id) => !down.includes(id)) ?? primaries[0] as string;

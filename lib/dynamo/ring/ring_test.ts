@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { SeededRandom } from "../../random/seeded.ts";
 import { fairShares, joinRing, makeInitialRing } from "./initial_ring.ts";
 import { boundaryOf, positionOf, shareBetween } from "./position.ts";
@@ -44,8 +44,8 @@ Deno.test("ring: positions are the MD5 of the key", () => {
   assert.equal(positionOf("grüße"), "fee40dc24d0ad6a90c608052aa4e9e66");
 });
 
-Deno.test("ring: a preference list has every node once, and its first N are the primaries", () => {
-  fc.assert(fc.property(clusters, fc.string(), ({ plan, nodes, zones, seed }, key) => {
+Deno.test("ring: a preference list has every node once, and its first N are the primaries", async () => {
+  await fc.assert(fc.property(clusters, fc.string(), ({ plan, nodes, zones, seed }, key) => {
     const state = makeInitialRing(membersOf(nodes, zones), plan, SeededRandom.from(seed));
     const ring = new Ring(state, plan.n);
     const range = ring.rangeOfKey(key);
@@ -55,8 +55,8 @@ Deno.test("ring: a preference list has every node once, and its first N are the 
   }));
 });
 
-Deno.test("ring: replicas are in as many zones as possible, up to N", () => {
-  fc.assert(fc.property(clusters, fc.string(), ({ plan, nodes, zones, seed }, key) => {
+Deno.test("ring: replicas are in as many zones as possible, up to N", async () => {
+  await fc.assert(fc.property(clusters, fc.string(), ({ plan, nodes, zones, seed }, key) => {
     const state = makeInitialRing(membersOf(nodes, zones), plan, SeededRandom.from(seed));
     const ring = new Ring(state, plan.n);
     const zoneOf = new Map(state.members.map((member) => [member.id, member.zone]));
@@ -124,8 +124,8 @@ Deno.test("ring: shares follow weights", () => {
   assert.equal([...fairShares(members, 64).values()].reduce((a, b) => a + b), 64);
 });
 
-Deno.test("ring: a join changes preference lists only by adding the node, and no other token moves", () => {
-  fc.assert(
+Deno.test("ring: a join changes preference lists only by adding the node, and no other token moves", async () => {
+  await fc.assert(
     fc.property(clusters, ({ plan, nodes, seed }) => {
       const before = makeInitialRing(membersOf(nodes), plan, SeededRandom.from(seed));
       const receiver = { id: "new", weight: 1 };

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Deadlines } from "./deadlines.ts";
 
-Deno.test("deadlines: are due in order of time, then of insertion, also after sweeps", () => {
+Deno.test("deadlines: are due in order of time, then of insertion, also after sweeps", async () => {
   const times = fc.array(fc.nat(20), { maxLength: 60 });
-  fc.assert(fc.property(times, fc.nat(3), (ats, sweep) => {
+  await fc.assert(fc.property(times, fc.nat(3), (ats, sweep) => {
     const deadlines = new Deadlines<number>();
     ats.forEach((at, i) => deadlines.add(at, i));
     if (sweep > 0) deadlines.keep((i) => i % (sweep + 1) !== 0);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { deepClone } from "./clone.ts";
 import { IdTable } from "./id_table.ts";
 
@@ -14,10 +14,10 @@ const id = fc.oneof(
   fc.constantFrom(2 ** 31, 2 ** 32 + 1, 2 ** 50),
 );
 
-Deno.test("an id table behaves like a Map", () => {
+Deno.test("an id table behaves like a Map", async () => {
   const act = fc.tuple(id, fc.constantFrom("set", "set", "take"));
   const acts = fc.array(act, { minLength: 100, maxLength: 400 });
-  fc.assert(fc.property(acts, (acts) => {
+  await fc.assert(fc.property(acts, (acts) => {
     const table = new IdTable<string>();
     const map = new Map<number, string>();
     for (const [i, [id, act]] of acts.entries()) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Clock,
   counterOf,
@@ -16,16 +16,16 @@ const clocks: fc.Arbitrary<Clock> = fc
   .dictionary(fc.constantFrom(...actors), fc.integer({ min: 1, max: 5 }))
   .map((entries) => Object.entries(entries).sort().map(([actor, n]) => [actor, n] as const));
 
-Deno.test("clocks: merge is commutative, associative and idempotent", () => {
-  fc.assert(fc.property(clocks, clocks, clocks, (a, b, c) => {
+Deno.test("clocks: merge is commutative, associative and idempotent", async () => {
+  await fc.assert(fc.property(clocks, clocks, clocks, (a, b, c) => {
     assert.deepEqual(mergeClocks(a, b), mergeClocks(b, a));
     assert.deepEqual(mergeClocks(mergeClocks(a, b), c), mergeClocks(a, mergeClocks(b, c)));
     assert.deepEqual(mergeClocks(a, a), a);
   }));
 });
 
-Deno.test("clocks: the merge is the smallest clock that covers both", () => {
-  fc.assert(fc.property(clocks, clocks, (a, b) => {
+Deno.test("clocks: the merge is the smallest clock that covers both", async () => {
+  await fc.assert(fc.property(clocks, clocks, (a, b) => {
     const merged = mergeClocks(a, b);
     assert.ok(isCoveredBy(a, merged) && isCoveredBy(b, merged));
     for (const actor of actors) {
@@ -35,15 +35,15 @@ Deno.test("clocks: the merge is the smallest clock that covers both", () => {
   }));
 });
 
-Deno.test("clocks: an entry is added as if the clock were merged with one that has it alone", () => {
+Deno.test("clocks: an entry is added as if the clock were merged with one that has it alone", async () => {
   const entry = fc.tuple(fc.constantFrom(...actors), fc.integer({ min: 1, max: 5 }));
-  fc.assert(fc.property(clocks, entry, (clock, entry) => {
+  await fc.assert(fc.property(clocks, entry, (clock, entry) => {
     assert.deepEqual(withEntry(clock, entry), mergeClocks(clock, [entry]));
   }));
 });
 
-Deno.test("clocks: of two different ones, the covered one is before the other", () => {
-  fc.assert(fc.property(clocks, clocks, (a, b) => {
+Deno.test("clocks: of two different ones, the covered one is before the other", async () => {
+  await fc.assert(fc.property(clocks, clocks, (a, b) => {
     const isSame = JSON.stringify(a) === JSON.stringify(b);
     assert.equal(isBefore(a, b), isCoveredBy(a, b) && !isSame);
     assert.equal(isCoveredBy(a, b) && isCoveredBy(b, a), isSame);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FormerActors } from "../records/former_actors.ts";
 import {
   type CausalContext,
@@ -187,8 +187,8 @@ function values(siblings: Siblings): string[] {
   return siblings.map((version) => version.value as string).toSorted();
 }
 
-Deno.test("versions: with dvv the siblings are always exactly the concurrent maxima", () => {
-  fc.assert(
+Deno.test("versions: with dvv the siblings are always exactly the concurrent maxima", async () => {
+  await fc.assert(
     fc.property(acts, (script) => {
       play("dvv", script, (world) => {
         for (let at = 0; at < REPLICAS; at++) {
@@ -200,8 +200,8 @@ Deno.test("versions: with dvv the siblings are always exactly the concurrent max
   );
 });
 
-Deno.test("versions: so they are when records are given away, and agreed pasts forgotten one by one", () => {
-  fc.assert(
+Deno.test("versions: so they are when records are given away, and agreed pasts forgotten one by one", async () => {
+  await fc.assert(
     fc.property(actsWithForgetting, (script) => {
       const { siblings } = play("dvv", script, (world) => {
         for (let at = 0; at < REPLICAS; at++) {
@@ -235,8 +235,8 @@ Deno.test("versions: a dot that was forgotten is not issued again", () => {
   assert.deepEqual(values(world.siblings[1] ?? []), ["w3", "w4"]);
 });
 
-Deno.test("versions: with vector-clock nothing concurrent is lost, but superseded siblings remain", () => {
-  fc.assert(
+Deno.test("versions: with vector-clock nothing concurrent is lost, but superseded siblings remain", async () => {
+  await fc.assert(
     fc.property(acts, (script) => {
       play("vector-clock", script, (world) => {
         for (let at = 0; at < REPLICAS; at++) {
@@ -329,9 +329,9 @@ Deno.test("versions: with vector-clock, Figure 3 of the paper comes out", () => 
 });
 
 for (const mode of VERSION_MODES) {
-  Deno.test(`versions: merge is commutative, associative and idempotent (${mode})`, () => {
+  Deno.test(`versions: merge is commutative, associative and idempotent (${mode})`, async () => {
     const { merge } = versioning(mode);
-    fc.assert(
+    await fc.assert(
       fc.property(acts, (script) => {
         const [a = [], b = [], c = []] = play(mode, script).siblings;
         assert.deepEqual(merge(a, b), merge(b, a));
@@ -343,8 +343,8 @@ for (const mode of VERSION_MODES) {
     );
   });
 
-  Deno.test(`versions: siblings are the same after encoding and decoding (${mode})`, () => {
-    fc.assert(fc.property(acts, (script) => {
+  Deno.test(`versions: siblings are the same after encoding and decoding (${mode})`, async () => {
+    await fc.assert(fc.property(acts, (script) => {
       for (const siblings of play(mode, script).siblings) {
         assert.deepEqual(JSON.parse(JSON.stringify(siblings)), siblings);
       }

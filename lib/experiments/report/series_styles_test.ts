@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseHTML } from "linkedom";
 import { readDefinition } from "../questions/definition.ts";
 import { plotSvg } from "./plot_svg.ts";
@@ -36,17 +36,19 @@ Deno.test("series styles: puts look the same beside gets and alone", () => {
   for (const spec of [both, ...alone]) assert.deepEqual(symbolsOf(spec, [put]), [ofPuts]);
 });
 
-Deno.test("series styles: after any edits, up to eight series have a colour each", () => {
+Deno.test("series styles: after any edits, up to eight series have a colour each", async () => {
   const values = fc.uniqueArray(fc.nat(20), { minLength: 1, maxLength: 12 });
-  fc.assert(fc.property(fc.array(fc.array(values, { minLength: 1, maxLength: 2 })), (pages) => {
-    let styles = new Map();
-    for (const page of pages) {
-      const next = withPageStyles(page.map((own) => ({ color: "r", styleOrder: own })), styles);
-      styles = next.styles;
-      page.forEach((own, i) => {
-        const places = own.map((value) => next.plots[i].styleOrder.indexOf(value));
-        assert.ok(places.every((place) => place >= 0 && place < (own.length <= 8 ? 8 : 16)));
-      });
-    }
-  }));
+  await fc.assert(
+    fc.property(fc.array(fc.array(values, { minLength: 1, maxLength: 2 })), (pages) => {
+      let styles = new Map();
+      for (const page of pages) {
+        const next = withPageStyles(page.map((own) => ({ color: "r", styleOrder: own })), styles);
+        styles = next.styles;
+        page.forEach((own, i) => {
+          const places = own.map((value) => next.plots[i].styleOrder.indexOf(value));
+          assert.ok(places.every((place) => place >= 0 && place < (own.length <= 8 ? 8 : 16)));
+        });
+      }
+    }),
+  );
 });

@@ -1,5 +1,5 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   keyIn,
   readQuery,
@@ -20,8 +20,8 @@ Deno.test("a URL is split into authority, path and query", () => {
   deepEqual(targetOf("http://h/kv/../x"), { authority: "h", path: "/kv/../x", query: "" });
 });
 
-Deno.test("every key is decoded from its own percent-encoding", () => {
-  fc.assert(
+Deno.test("every key is decoded from its own percent-encoding", async () => {
+  await fc.assert(
     fc.property(fc.string({ minLength: 1, maxLength: 30, unit: "grapheme" }), (key) => {
       fc.pre(key.isWellFormed() && key !== "." && key !== "..");
       equal(keyIn(`/kv/${encodeURIComponent(key)}`, "/kv/"), key);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { History, type Operation } from "../workload/history.ts";
 import { Causality, Deleted, hadSeen } from "./causality.ts";
 
@@ -40,8 +40,8 @@ const graphs = fc.array(fc.array(fc.nat(), { maxLength: 3 }), { maxLength: 40 })
     drawn.map((numbers, i) => i === 0 ? [] : [...new Set(numbers.map((n) => n % i + 1))])
   );
 
-Deno.test("causality: bits and searches agree with the transitive closure", () => {
-  fc.assert(fc.property(graphs, (parents) => {
+Deno.test("causality: bits and searches agree with the transitive closure", async () => {
+  await fc.assert(fc.property(graphs, (parents) => {
     const history = historyOf(parents);
     const causality = new Causality(history);
     const closure: Set<number>[] = [];

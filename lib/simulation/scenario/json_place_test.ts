@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { jsonEndsAt, placeOf } from "./json_place.ts";
 
 Deno.test("the place of an error is the first invalid token", () => {
@@ -34,8 +34,8 @@ Deno.test("the place of an error is the first invalid token", () => {
   }
 });
 
-Deno.test("valid JSON is valid to its end, and a truncated text is invalid at or before the cut", () => {
-  fc.assert(fc.property(fc.json(), fc.nat(), (text, drawn) => {
+Deno.test("valid JSON is valid to its end, and a truncated text is invalid at or before the cut", async () => {
+  await fc.assert(fc.property(fc.json(), fc.nat(), (text, drawn) => {
     assert.equal(jsonEndsAt(text), text.length);
     const cut = drawn % (text.length + 1);
     assert.ok(jsonEndsAt(text.slice(0, cut)) <= cut);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { plainCopy } from "./plain_copy.ts";
 
 /**
@@ -22,8 +22,8 @@ const data = fc.letrec((tie) => ({
   ),
 })).any;
 
-Deno.test("plainCopy: the same as through JSON, and nothing is shared", () => {
-  fc.assert(fc.property(data, (value) => {
+Deno.test("plainCopy: the same as through JSON, and nothing is shared", async () => {
+  await fc.assert(fc.property(data, (value) => {
     const copy = plainCopy(value);
     assert.deepEqual(copy, JSON.parse(JSON.stringify(value)));
     assert.equal(JSON.stringify(copy), JSON.stringify(value));

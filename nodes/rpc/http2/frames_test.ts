@@ -1,5 +1,5 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   contentOf,
   Flag,
@@ -17,7 +17,7 @@ Deno.test("a frame has the layout of RFC 9113, section 4.1", () => {
   equal(bytes.subarray(0, 10).toHex(), "00010201040102030407");
 });
 
-Deno.test("frames are found however the bytes arrive, in a buffer that is used again", () => {
+Deno.test("frames are found however the bytes arrive, in a buffer that is used again", async () => {
   const frame = fc.record(
     {
       type: fc.nat(255),
@@ -28,20 +28,22 @@ Deno.test("frames are found however the bytes arrive, in a buffer that is used a
     { noNullPrototype: true },
   );
   const lengths = fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1 });
-  fc.assert(fc.property(fc.array(frame), fc.oneof(lengths, fc.constant([1])), (frames, lengths) => {
-    const bytes = new Uint8Array(10_000);
-    const end = frames.reduce((at, each) => writeFrame(bytes, at, each), 0);
-    const seen: Frame[] = [];
-    const reader = new FrameReader((each) =>
-      seen.push({ ...each, payload: new Uint8Array(each.payload) })
-    );
-    for (let at = 0, i = 0; at < end; i++) {
-      const piece = bytes.slice(at, at = Math.min(end, at + (lengths[i % lengths.length] ?? 1)));
-      reader.take(piece);
-      piece.fill(255);
-    }
-    deepEqual(seen, frames);
-  }));
+  await fc.assert(
+    fc.property(fc.array(frame), fc.oneof(lengths, fc.constant([1])), (frames, lengths) => {
+      const bytes = new Uint8Array(10_000);
+      const end = frames.reduce((at, each) => writeFrame(bytes, at, each), 0);
+      const seen: Frame[] = [];
+      const reader = new FrameReader((each) =>
+        seen.push({ ...each, payload: new Uint8Array(each.payload) })
+      );
+      for (let at = 0, i = 0; at < end; i++) {
+        const piece = bytes.slice(at, at = Math.min(end, at + (lengths[i % lengths.length] ?? 1)));
+        reader.take(piece);
+        piece.fill(255);
+      }
+      deepEqual(seen, frames);
+    }),
+  );
 });
 
 Deno.test("padding and priority are no content", () => {

@@ -1,5 +1,5 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Http2Error } from "./frames.ts";
 import { decodeHeaders, encodeHeaders } from "./hpack.ts";
 
@@ -46,8 +46,8 @@ Deno.test("invalid headers are refused with the reason", () => {
   throws(() => decoded("00 84 ff ff ff ff 00"), /invalid Huffman code/);
 });
 
-Deno.test("any bytes are decoded or refused", () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), (block) => {
+Deno.test("any bytes are decoded or refused", async () => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), (block) => {
     try {
       decodeHeaders(block);
     } catch (error) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { KvTable } from "./kv_table.ts";
 import { type Address, kvKey, OBJECTS_END } from "../format/record_address.ts";
 import { isIntact } from "../format/record_frame.ts";
@@ -23,7 +23,7 @@ Deno.test("table: records agree with a map during compaction, and after each ope
   });
   const commit = fc.array(change, { minLength: 1, maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(commit, { maxLength: 60 }),
       fc.array(fc.nat(59)),
       fc.constantFrom(NO_GARBAGE, MIB),

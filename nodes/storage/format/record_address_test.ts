@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   addressOf,
   hintAddress,
@@ -14,8 +14,8 @@ import {
 const position = fc.uint8Array({ minLength: 16, maxLength: 16 }).map((bytes) => bytes.toHex());
 const key = fc.string({ unit: "binary", maxLength: 100 }).filter((s) => s.isWellFormed());
 
-Deno.test("address: positions and hints can be read back, and the order follows the position", () => {
-  fc.assert(fc.property(position, position, key, key, (first, second, a, b) => {
+Deno.test("address: positions and hints can be read back, and the order follows the position", async () => {
+  await fc.assert(fc.property(position, position, key, key, (first, second, a, b) => {
     const object = objectAddress(a, first);
     assert.equal(positionAt(object), first);
     assert.equal(addressOf(kvKey(object)), object);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   chunkedFrame,
   decodeText,
@@ -15,8 +15,8 @@ import { StorageError } from "../storage.ts";
 const ADDRESS = `o${"\u00e9".repeat(24)}`;
 const text = fc.string({ unit: "binary", maxLength: 200 }).filter((s) => s.isWellFormed());
 
-Deno.test("frame: key and JSON are read back; any flipped bit or another address is detected", () => {
-  fc.assert(fc.property(text, text, fc.nat(), (key, json, where) => {
+Deno.test("frame: key and JSON are read back; any flipped bit or another address is detected", async () => {
+  await fc.assert(fc.property(text, text, fc.nat(), (key, json, where) => {
     const frame = inlineFrame(ADDRESS, key, json);
     assert.ok(frame);
     const read = readFrame(ADDRESS, frame);

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PageCache } from "./page_cache.ts";
 
 const pageOf = (number: number) => new Uint8Array(1 + number * 37 % 300).fill(number);
 
-Deno.test("page cache: it stays within its limit, and what it has given out never changes", () => {
+Deno.test("page cache: it stays within its limit, and what it has given out never changes", async () => {
   const acts = fc.array(fc.tuple(fc.nat(40), fc.nat(3)), { size: "large" });
-  fc.assert(fc.property(fc.nat(5_000), acts, (bytesMax, acts) => {
+  await fc.assert(fc.property(fc.nat(5_000), acts, (bytesMax, acts) => {
     const cache = new PageCache(bytesMax);
     const given: [number, Uint8Array][] = [];
     for (const [number, act] of acts) {

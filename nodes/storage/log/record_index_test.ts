@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import { type Address, objectAddress, OBJECTS_END, objectsFrom } from "../format/record_address.ts";
 import { RecordIndex } from "./record_index.ts";
@@ -15,12 +15,12 @@ function crowdedAddress(number: number): Address {
   return `o${position}${String.fromCharCode(number * 7 & 255, number >> 8, number & 255)}12345`;
 }
 
-Deno.test("index: agrees with a sorted Map after any history of sets and deletes", () => {
+Deno.test("index: agrees with a sorted Map after any history of sets and deletes", async () => {
   const step = fc.record({
     number: fc.integer({ min: 0, max: 900 }),
     size: fc.integer({ min: 0, max: 5 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 2_000, size: "max" }), (steps) => {
       const index = new RecordIndex();
       const model = new Map<Address, number>();

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { latin1Of, OBJECT_ID_BYTES } from "../format/record_address.ts";
 import { INLINE_BYTES_MAX, UnreadableFrame } from "../format/record_frame.ts";
 import {
@@ -28,8 +28,8 @@ function plain(list: readonly RecordChange[]) {
   return list.map(([at, bytes]) => [at, bytes?.toHex()]);
 }
 
-Deno.test("pages: they keep the changes in order, and each has the heads of the one before", () => {
-  fc.assert(fc.property(changes, fc.integer({ min: 1, max: 2 ** 40 }), (given, number) => {
+Deno.test("pages: they keep the changes in order, and each has the heads of the one before", async () => {
+  await fc.assert(fc.property(changes, fc.integer({ min: 1, max: 2 ** 40 }), (given, number) => {
     const pages = pagesOf(given, number, NO_HEADS);
     assert.deepEqual(pages.map((page) => page.number), pages.map((_, i) => number + i));
     assert.deepEqual(plain(pages.flatMap(({ bytes }) => changesIn(bytes))), plain(given));

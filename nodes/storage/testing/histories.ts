@@ -3,7 +3,7 @@
  * must have the same records.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import type { StoredRecord } from "../../../lib/dynamo/types/records.ts";
 import {
@@ -41,7 +41,7 @@ export function historyCases(on: Register): void {
       let used = false;
       const history = fc.array(operation, { minLength: 10, maxLength: 60 });
       await fc.assert(
-        fc.asyncProperty(history, async (operations) => {
+        fc.property(history, async (operations) => {
           if (used) await disk.wipe();
           used = true;
           await runHistory(disk, operations);
