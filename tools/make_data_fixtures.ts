@@ -8,7 +8,6 @@
  * with SIGKILL, so their stores are as a crash leaves them.
  */
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { brotliCompressSync, constants } from "node:zlib";
@@ -68,12 +67,7 @@ async function writeKinds(url: string, prefix: string, written: Written): Promis
  * and hints wait for n4.
  */
 async function launched(): Promise<Written> {
-  const launcher = [
-    "cluster/launcher/launcher.ts",
-    "nodes/cluster/launcher.ts",
-    "nodes/launcher.ts",
-  ]
-    .map((path) => join(release as string, path)).find(existsSync) as string;
+  const launcher = join(release as string, "cluster", "launcher", "launcher.ts");
   const { launchCluster } = await import(pathToFileURL(launcher).href);
   const config = { partitions: 16, timeoutMs: 10_000 };
   const cluster = await launchCluster({ dataDir: join(root, "launched"), port: PORT, config });
@@ -102,10 +96,9 @@ async function launched(): Promise<Written> {
   return written;
 }
 
-/** Writes `launched/export.jsonl`, if the release can export. */
+/** Writes `launched/export.jsonl`. */
 async function exportKeys(url: string, secretFile: string): Promise<void> {
   const program = join(release as string, "cli", "admin.ts");
-  if (!existsSync(program)) return;
   const out = join(root, "launched", "export.jsonl");
   const flags = ["--url", url, "--secret-file", secretFile, "--out", out];
   const args = ["run", "-A", program, "export", ...flags];

@@ -42,6 +42,12 @@ Deno.test("soak: hand-started nodes stand every act of an operator, after a part
   assert.deepEqual(acts.filter((act) => isOperatorAct(act) && report.acts[act] === 0), []);
 });
 
+const IGNORES_CLAIMS = {
+  file: "nodes/process/claims.ts",
+  name: "reactToClaim",
+  returns: '"ignore"',
+};
+
 /** For each act, the bugs that it is there to find, and the failure that it must report. */
 const FINDINGS: readonly [Act, Bug[], RegExp][] = [
   [
@@ -51,7 +57,10 @@ const FINDINGS: readonly [Act, Bug[], RegExp][] = [
   ],
   [
     "refound",
-    [{ file: "nodes/process/waiting_server.ts", name: "callerIn", returns: "null" }],
+    [
+      { file: "nodes/process/waiting_server.ts", name: "callerIn", returns: "null" },
+      IGNORES_CLAIMS,
+    ],
     /FAIL {2}refound of n1, n2: n1 belongs to a second cluster/,
   ],
   [
@@ -64,7 +73,7 @@ const FINDINGS: readonly [Act, Bug[], RegExp][] = [
   ],
   [
     "lone",
-    [{ file: "nodes/process/claims.ts", name: "reactToClaim", returns: '"ignore"' }],
+    [IGNORES_CLAIMS],
     /FAIL {2}lone of n1: after 5 s, it is still a ready cluster of its own/,
   ],
 ];

@@ -135,7 +135,8 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   ],
   "tools": [
     "tools",
-    "tests/survey",
+    "tests/released/checkout.ts",
+    "tests/released/released.ts",
     "tests/support/browser.ts",
     "tests/dashboard/dashboard_process.ts",
     "tests/support/live_cluster.ts",

@@ -32,7 +32,7 @@ export function mend(folder: string, { file, shown, mended }: Break): void {
 }
 
 /** A page of this version or of the last release. `name` says which. */
-export interface Edition extends Page {
+interface Edition extends Page {
   readonly name: string;
 }
 
