@@ -91,7 +91,7 @@ function conclude(
 function fieldsOf({ value, contentType }: Sibling): object {
   const text = textIn(value);
   return text === null
-    ? { contentType, valueBase64: btoa(charactersOf(value)) }
+    ? { contentType, valueBase64: value.toBase64() }
     : { contentType, value: text };
 }
 

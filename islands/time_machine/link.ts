@@ -103,14 +103,14 @@ async function packed(
   if (text.length > TEXT_BYTES_MAX) return null;
   const bytes = await through(text, new CompressionStream("deflate-raw"));
   if (bytes.length > charactersMax) return null;
-  const fragment = prefix + base64url(bytes);
+  const fragment = prefix + bytes.toBase64({ alphabet: "base64url", omitPadding: true });
   return fragment.length <= charactersMax ? fragment : null;
 }
 
 async function unpacked(prefix: string, fragment: string): Promise<unknown> {
   if (!fragment.startsWith(prefix)) return null;
   try {
-    const bytes = bytesOf(fragment.slice(prefix.length));
+    const bytes = Uint8Array.fromBase64(fragment.slice(prefix.length), { alphabet: "base64url" });
     const text = await through(bytes, new DecompressionStream("deflate-raw"));
     return JSON.parse(new TextDecoder().decode(text));
   } catch (error) {
@@ -139,14 +139,4 @@ async function through(
     parts.push(part);
   }
   return new Uint8Array(await new Blob(parts as Uint8Array<ArrayBuffer>[]).arrayBuffer());
-}
-
-function base64url(bytes: Uint8Array): string {
-  const text = Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
-  return btoa(text).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
-}
-
-function bytesOf(text: string): Uint8Array<ArrayBuffer> {
-  const binary = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
-  return Uint8Array.from(binary, (character) => character.charCodeAt(0));
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { deflateRawSync } from "node:zlib";
+import { Buffer } from "node:buffer";
+import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { linkQuestion, linkTo, readLinkedQuestion } from "./link.ts";
 
 const HUGE = { note: "x".repeat(11 * 2 ** 20) };
@@ -17,6 +18,20 @@ Deno.test("link: one that unpacks to too much says so, and one that is cut says 
       (error) => assert.match(error.message, /incomplete/),
     );
   }
+});
+
+Deno.test("link: it is base64url without padding, and opens with padding too", async () => {
+  let all = "";
+  for (let length = 100; length < 106; length++) {
+    const question = Array.from({ length }, (_, i) => i ** 3);
+    const text = (await linkQuestion(question)).slice("#question=".length);
+    assert.deepEqual(JSON.parse(inflateRawSync(Buffer.from(text, "base64url"))), question);
+    for (const each of [text, text.padEnd(4 * Math.ceil(text.length / 4), "=")]) {
+      assert.deepEqual(await readLinkedQuestion(`#question=${each}`), question);
+    }
+    all += text;
+  }
+  assert.deepEqual(new Set(all.match(/[^a-z0-9]/gi)), new Set("-_"));
 });
 
 Deno.test("link: none is made that could not be opened", async () => {

@@ -2,7 +2,7 @@
  * Encodes a request for a key as one line of a batch (`POST /kv`), and decodes each line of the
  * batch's answer into the reply to one request.
  */
-import { charactersOf, joinedBytes } from "../text/bytes.ts";
+import { joinedBytes } from "../text/bytes.ts";
 import type { NodeRequest } from "./http.ts";
 import type { Reply } from "./results.ts";
 
@@ -33,7 +33,7 @@ export function lineOf(
     id,
     method: method.toLowerCase(),
     key,
-    valueBase64: body && btoa(charactersOf(body)),
+    valueBase64: body?.toBase64(),
     contentType: headers?.["content-type"]?.toString(),
     context: headers?.["x-dynamo-context"],
   };

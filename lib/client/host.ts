@@ -45,8 +45,7 @@ export function realHost(given?: Fetch, builtIn?: Transport): ClientHost {
     nowMs: () => performance.now(),
     after: startTimer,
     send: (request) => exchange(transport, request),
-    newWriterId: () =>
-      btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(ID_BYTES)))),
+    newWriterId: () => crypto.getRandomValues(new Uint8Array(ID_BYTES)).toBase64(),
     mayResend: MAY_RESEND,
   };
 }

@@ -5,7 +5,6 @@
  * indeterminate write may become visible later, because some replica may have stored it. A read is
  * ok or failed, because it has no effect.
  */
-import { bytesOfBase64 } from "./base64.ts";
 import { OCTETS, readable, type Sibling, type StoredValue } from "./values.ts";
 
 /** An HTTP answer whose body has been read completely. */
@@ -270,7 +269,7 @@ function siblingOf(given: unknown): Sibling {
   const { value, valueBase64, contentType } = (given ?? {}) as Record<string, unknown>;
   const type = textOr(contentType, null) ?? OCTETS;
   if (typeof valueBase64 === "string") {
-    return { value: bytesOfBase64(valueBase64), contentType: type };
+    return { value: Uint8Array.fromBase64(valueBase64), contentType: type };
   }
   if (typeof value !== "string") throw new TypeError("a sibling without a value");
   return { value: new TextEncoder().encode(value), contentType: type };

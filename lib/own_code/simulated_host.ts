@@ -2,7 +2,6 @@
  * Replaces a client's network and clock in a simulated run. Requests go to simulated nodes, which
  * serve `/kv` as the REST API does. Their only other routes are `/ring`, `/health` and `/ready`.
  */
-import { bytesOfBase64 as decoded } from "../client/base64.ts";
 import type { ClientHost } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
 import type { Refusal } from "../client/results.ts";
@@ -39,7 +38,7 @@ import { type Target, TargetError, targetOf } from "../node_api/http/request_tar
 import type { SeededRandom } from "../random/seeded.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
-import { charactersOf, textIn } from "../text/bytes.ts";
+import { textIn } from "../text/bytes.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
 import type { SharedClientState } from "./shared_client_state.ts";
 import {
@@ -234,7 +233,7 @@ export class SimulatedHost implements ClientHost {
     const server = {
       limiter,
       queries,
-      decoded,
+      decoded: Uint8Array.fromBase64,
       requestBytesMax: config.requestBytesMax,
       send,
     };
@@ -267,7 +266,7 @@ export class SimulatedHost implements ClientHost {
     const { live, shared } = this;
     const { method, key, options, contextOf, contentType, value: bytes } = asked;
     const text = textIn(bytes);
-    const base64 = btoa(charactersOf(bytes));
+    const base64 = bytes.toBase64();
     const valueField = text === null ? { valueBase64: base64 } : { value: text };
     const value = method === "put" ? valueField : {};
     const act = ACTS[method][contextOf === null ? 0 : 1];
@@ -397,7 +396,7 @@ export class SimulatedHost implements ClientHost {
     return keyAnswer(head, asked, reply, {
       config: this.live.scenario.config,
       tokens: { seal: (_key, context) => this.seal(operation, context) },
-      decoded,
+      decoded: Uint8Array.fromBase64,
     });
   }
 

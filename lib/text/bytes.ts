@@ -1,18 +1,8 @@
-/** Converts bytes to text, using only APIs that Node.js 20 and every browser have. */
-
-/**
- * The number of bytes that are passed to `String.fromCharCode` at once. That many arguments fit on
- * the stack of every runtime.
- */
-const CHUNK_BYTES = 8_192;
+/** Converts bytes to text, and joins them. */
 
 /** Returns a string with one character for each byte, which is the form that `btoa` accepts. */
 export function charactersOf(bytes: Uint8Array): string {
-  let characters = "";
-  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
-    characters += String.fromCharCode(...bytes.subarray(at, at + CHUNK_BYTES));
-  }
-  return characters;
+  return atob(bytes.toBase64());
 }
 
 /** Decodes the bytes as UTF-8. Returns null if they are not valid UTF-8. */

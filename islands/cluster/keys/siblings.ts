@@ -2,7 +2,6 @@
  * Prepares siblings for display: makes each version's value readable, and computes their union for
  * a merge.
  */
-import { bytesOfBase64 } from "../../../lib/client/base64.ts";
 import type { Dot } from "../../../lib/dynamo/versions/clock.ts";
 import type { SeenVersions, SiblingView } from "../../../contract/api.ts";
 
@@ -32,7 +31,7 @@ function shownValue(sibling: SiblingView): Pick<SiblingCard, "text" | "isText" |
     const bytes = new TextEncoder().encode(sibling.value).length;
     return { text: sibling.value, isText: true, bytes };
   }
-  const bytes = bytesOfBase64(sibling.valueBase64 ?? "");
+  const bytes = Uint8Array.fromBase64(sibling.valueBase64 ?? "");
   const text = textIn(bytes);
   if (text !== null) return { text, isText: true, bytes: bytes.length };
   const head = [...bytes.slice(0, 64)].map((byte) => byte.toString(16).padStart(2, "0"));

@@ -3,7 +3,6 @@
  * Both kinds offer the client library's interface, so the library's own helpers for writing run on
  * either.
  */
-import { bytesOfBase64 } from "../../client/base64.ts";
 import { clientWithoutRetries } from "../../client/client.ts";
 import type { Store } from "../../client/writers.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
@@ -92,7 +91,7 @@ function simulatedClient(cluster: SimulatedCluster, node: string): Store {
       if (read.outcome !== "ok") return { outcome: "failed", error: errorOf(read.reason) };
       const context = JSON.stringify(read.context);
       const siblings = read.values.map((value) => ({
-        value: bytesOfBase64(value),
+        value: Uint8Array.fromBase64(value),
         contentType: "text/plain",
       }));
       return { outcome: "ok", found: "siblings", siblings, context, node };

@@ -162,7 +162,7 @@ function textOf(base64: string): string {
   const characters = atob(base64);
   const isAscii = !/[\x80-\xff]/.test(characters);
   if (isAscii) return characters;
-  return textIn(Uint8Array.from(characters, (each) => each.charCodeAt(0))) ?? characters;
+  return textIn(Uint8Array.fromBase64(base64)) ?? characters;
 }
 
 const NAMES = { get: "read", put: "write", delete: "delete" } as const;
