@@ -2,7 +2,7 @@
  * Turns a page of the dashboard into a file of a static site. The site may lie below any path, so all
  * links become relative. A page `/learn/siblings` becomes `learn/siblings/index.html`.
  */
-import { escaped } from "../../lib/experiments/report/plot_svg.ts";
+import escapeHtml from "escape-html";
 
 /**
  * The Content Security Policy of the static site. It is like the dashboard's, but without
@@ -108,7 +108,7 @@ export function reportInSite(html: string): string {
  */
 export function siteFiles(reports: readonly string[]): Readonly<Record<string, string>> {
   const itemOf = (name: string): string =>
-    `<li><a href="${encodeURIComponent(name)}/">${escaped(name)}</a></li>`;
+    `<li><a href="${encodeURIComponent(name)}/">${escapeHtml(name)}</a></li>`;
   const list = reports.toSorted().map(itemOf).join("\n");
   const files = { "site.js": SCRIPT, "site.css": STYLES };
   if (reports.length === 0) return files;

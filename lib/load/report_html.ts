@@ -1,8 +1,8 @@
 /** The report of a load test: one self-contained HTML page with plots over time and a histogram. */
+import escapeHtml from "escape-html";
 import { formatSeconds } from "../text/format.ts";
 import type { Row } from "../experiments/experiment.ts";
 import { columnHead } from "../experiments/report/column_heads.ts";
-import { escaped } from "../experiments/report/plot_svg.ts";
 import { fold, plotFigures, reportPage, table } from "../experiments/report/report_html.ts";
 import { Schedule } from "../experiments/workload/load.ts";
 import { loadAnswer, loadTable, loadWarnings, thresholdText } from "./answer.ts";
@@ -21,21 +21,23 @@ export function loadReportHtml(report: LoadReport): string {
     .sort((a, b) => Number(b.name === main) - Number(a.name === main));
   const [mainPlot = "", ...plots] = plotFigures(specs, { ...drawn, series });
   const warnings = [...isComplete ? [] : ["The load was stopped early."], ...loadWarnings(report)];
-  const thresholds = report.thresholds.map((each) => `<p>${escaped(thresholdText(each))}</p>`);
+  const thresholds = report.thresholds.map((each) => `<p>${escapeHtml(thresholdText(each))}</p>`);
   const errors = report.errors.map(({ code, count, example }) => ({ error: code, count, example }));
   const body = `<p class="dim">Dynamo Simulator · load test</p>
-<h1>${escaped(name)}</h1>
-<p class="answer">${escaped(loadAnswer(report))}</p>
-${warnings.length === 0 ? "" : `<p class="notice">${escaped(warnings.join(" "))}</p>`}
+<h1>${escapeHtml(name)}</h1>
+<p class="answer">${escapeHtml(loadAnswer(report))}</p>
+${warnings.length === 0 ? "" : `<p class="notice">${escapeHtml(warnings.join(" "))}</p>`}
 <div class="lead">${mainPlot}${table(figureRows(report), {})}</div>
-<p class="question">${escaped(describeSettings(settings))}</p>
-${cluster === null ? "" : `<p class="question">${escaped(describeCluster(cluster))}</p>`}
-<p class="dim">${escaped(target)}. ${formatSeconds(all.elapsedMs)} from ${escaped(startedAt)}.</p>
+<p class="question">${escapeHtml(describeSettings(settings))}</p>
+${cluster === null ? "" : `<p class="question">${escapeHtml(describeCluster(cluster))}</p>`}
+<p class="dim">${escapeHtml(target)}. ${formatSeconds(all.elapsedMs)} from ${
+  escapeHtml(startedAt)
+}.</p>
 ${fold("More plots", `${plots.join("")}<p class="dim">${LOAD_READING}</p>`)}
 ${thresholds.length === 0 ? "" : fold("Thresholds", thresholds.join(""))}
 ${errors.length === 0 ? "" : fold("Errors", table(errors, {}))}
 ${fold("Settings", table(settingRows(report), {}))}
-${command === null ? "" : fold("Repeat it", `<pre>${escaped(command)}</pre>`)}`;
+${command === null ? "" : fold("Repeat it", `<pre>${escapeHtml(command)}</pre>`)}`;
   return reportPage(name, body);
 }
 

@@ -313,8 +313,8 @@ onNode.test("the description is also a page, with commands to copy", async ({ se
   const html = await page.text();
   equal(html.includes("<script"), false);
   match(html, /<pre>curl http:\/\/127\.0\.0\.1:9101\/kv\/greeting<\/pre>/);
-  match(html, /-d '\{&#34;drop&#34;:0\.1\}' http:\/\/127\.0\.0\.1:9101\/faults/);
+  match(html, /-d &#39;\{&quot;drop&quot;:0\.1\}&#39; http:\/\/127\.0\.0\.1:9101\/faults/);
   const antiEntropy =
-    /-d '\{&#34;key&#34;:&#34;greeting&#34;\}' http:\/\/127\.0\.0\.1:9101\/anti-entropy/;
+    /-d &#39;\{&quot;key&quot;:&quot;greeting&quot;\}&#39; http:\/\/127\.0\.0\.1:9101\/anti-entropy/;
   match(html, antiEntropy);
 });

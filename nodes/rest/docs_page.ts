@@ -2,6 +2,7 @@
  * Renders an OpenAPI document as HTML, for a node's `/docs` and the dashboard's `/api/docs`. A
  * node's page has no script and loads nothing else.
  */
+import escapeHtml from "escape-html";
 import { createHash } from "node:crypto";
 
 const STYLE = `
@@ -62,7 +63,7 @@ export function renderDocs(document: ApiDocument, source: string): string {
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escape(document.info.title)}</title>
+<title>${escapeHtml(document.info.title)}</title>
 <style>${STYLE}</style>
 </head>
 <body>
@@ -84,8 +85,8 @@ export function docsBody(document: ApiDocument, source: string): string {
     })
   );
   const { title, description } = document.info;
-  const link = `<a href="${escape(source)}">openapi.json</a>`;
-  return `<h1>${escape(title)}</h1>
+  const link = `<a href="${escapeHtml(source)}">openapi.json</a>`;
+  return `<h1>${escapeHtml(title)}</h1>
 <p>${marked(description ?? "")} The same for programs: ${link}.</p>
 ${operations.join("\n")}`;
 }
@@ -93,16 +94,18 @@ ${operations.join("\n")}`;
 function renderOperation(url: string, verb: string, path: string, operation: Operation): string {
   const { summary, description, parameters = [], responses = {} } = operation;
   const parameterRows = parameters.map((each) => [
-    `<code>${escape(each.name)}</code>`,
-    escape(each.in),
+    `<code>${escapeHtml(each.name)}</code>`,
+    escapeHtml(each.in),
     marked(each.description ?? each.schema?.description ?? ""),
   ]);
   const answerRows = Object.entries(responses)
-    .map(([status, response]) => [escape(status), marked(response.description ?? "")]);
+    .map(([status, response]) => [escapeHtml(status), marked(response.description ?? "")]);
   return `<section>
-<h2>${escape(summary ?? path)} <code><span class="verb">${verb}</span> ${escape(path)}</code></h2>
+<h2>${escapeHtml(summary ?? path)} <code><span class="verb">${verb}</span> ${
+  escapeHtml(path)
+}</code></h2>
 ${description === undefined ? "" : `<p>${marked(description)}</p>`}
-<pre>${escape(curlLine(url, verb, path, operation))}</pre>
+<pre>${escapeHtml(curlLine(url, verb, path, operation))}</pre>
 ${table(["Parameter", "In", "Meaning"], parameterRows)}
 ${table(["Answer", "Meaning"], answerRows)}
 </section>`;
@@ -142,9 +145,5 @@ function table(heads: readonly string[], rows: readonly (readonly string[])[]): 
 
 /** Escapes text for HTML, and renders the parts between backticks as code. */
 function marked(text: string): string {
-  return escape(text).replace(/`([^`]+)`/g, "<code>$1</code>");
-}
-
-function escape(text: string): string {
-  return text.replace(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  return escapeHtml(text).replace(/`([^`]+)`/g, "<code>$1</code>");
 }

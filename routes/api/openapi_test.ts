@@ -64,6 +64,6 @@ Deno.test("/api/openapi.json describes all routes and responses", async () => {
     html,
     /curl -X POST http:\/\/127\.0\.0\.1:8000\/api\/clusters\/demo\/nodes\/n1\/kill</,
   );
-  assert.match(html, /-H 'Content-Type: application\/json' -d '\{&#34;nodes&#34;:5,/);
+  assert.match(html, /-H &#39;Content-Type: application\/json&#39; -d &#39;\{&quot;nodes&quot;:5,/);
   assert.deepEqual(errors, []);
 });

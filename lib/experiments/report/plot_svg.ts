@@ -5,6 +5,7 @@
  * Lines differ in symbol as well as in colour. Every colour has a contrast of at least 3:1 on a
  * white and on a nearly black page. Text and axes have the page's own colour (`currentColor`).
  */
+import escapeHtml from "escape-html";
 import * as Plot from "@observablehq/plot";
 import { parseHTML } from "linkedom";
 import type { Cell, PlotSpec, Row } from "../experiment.ts";
@@ -292,11 +293,11 @@ function standalone(
     const y = 44 + below + 20 * line;
     const symbol = `<path d="${path}" fill="none" stroke="${colour}" stroke-width="2"/>`;
     return `<g transform="translate(${left + 6},${y - 4})">${symbol}</g>` +
-      `<text x="${left + 18}" y="${y}">${escaped(name)}</text>`;
+      `<text x="${left + 18}" y="${y}">${escapeHtml(name)}</text>`;
   }).join("");
   const legendLabel = label === ""
     ? ""
-    : `<text x="8" y="${44 + below}" fill-opacity="0.75">${escaped(label)}</text>`;
+    : `<text x="8" y="${44 + below}" fill-opacity="0.75">${escapeHtml(label)}</text>`;
   const inner = svg.replace(/<style>[\s\S]*?<\/style>/g, "")
     // ARIA labels are not allowed on the inner groups, so they are removed. The drawing as a whole
     // has a label.
@@ -306,15 +307,15 @@ function standalone(
     .replace(/^<svg/, `<svg y="${top}"`);
   const note = notes.map((line, i) => {
     const position = `x="${width - 8}" y="${noteY + 18 * i}"`;
-    return `<text ${position} text-anchor="end">${escaped(line)}</text>`;
+    return `<text ${position} text-anchor="end">${escapeHtml(line)}</text>`;
   }).join("");
   const foot = footOf(footnotes, top + height, width);
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${foot.bottom}" ` +
-    `width="${width}" height="${foot.bottom}" role="img" aria-label="${escaped(spec.title)}" ` +
+    `width="${width}" height="${foot.bottom}" role="img" aria-label="${escapeHtml(spec.title)}" ` +
     `font-family="system-ui, sans-serif" font-size="${FONT_SIZE}" fill="currentColor" color="#667">` +
-    `<title>${escaped(spec.title)}</title>` +
+    `<title>${escapeHtml(spec.title)}</title>` +
     titles.map((line, i) =>
-      `<text x="8" y="${19 + 18 * i}" font-size="15" font-weight="600">${escaped(line)}</text>`
+      `<text x="8" y="${19 + 18 * i}" font-size="15" font-weight="600">${escapeHtml(line)}</text>`
     ).join("") +
     `${note}${legendLabel}${legend}${inner}${foot.svg}</svg>\n`;
 }
@@ -329,12 +330,12 @@ function footOf(
   width: number,
 ): { svg: string; bottom: number } {
   if (notes.length === 0) return { svg: "", bottom: top };
-  let svg = `<desc>${escaped(notes.join(" "))}</desc>`;
+  let svg = `<desc>${escapeHtml(notes.join(" "))}</desc>`;
   let y = top + 4;
   for (const note of notes) {
     for (const line of linesOf(note, (width - 16) / FOOTNOTE_CHARACTER)) {
       y += FOOTNOTE_HEIGHT;
-      svg += `<text x="8" y="${y}">${escaped(line)}</text>`;
+      svg += `<text x="8" y="${y}">${escapeHtml(line)}</text>`;
     }
     y += 4;
   }
@@ -377,9 +378,4 @@ function layOut(label: string, lengths: readonly number[], room: number): Placed
     left += width;
     return placed;
   });
-}
-
-export function escaped(text: string): string {
-  return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;")
-    .replaceAll('"', "&quot;");
 }

@@ -3,13 +3,14 @@
  * question and its answer come first, then one plot beside the main table. All other sections are
  * collapsed.
  */
+import escapeHtml from "escape-html";
 import { formatSeconds } from "../../text/format.ts";
 import type { Cell, Experiment, PlotSpec, Row } from "../experiment.ts";
 import { formatValue } from "../../config/parameters.ts";
 import { columnHead } from "./column_heads.ts";
 import { columnsOf } from "../../tables/csv.ts";
 import type { Drawn } from "./plot_data.ts";
-import { escaped, NARROW, plotSvg } from "./plot_svg.ts";
+import { NARROW, plotSvg } from "./plot_svg.ts";
 import { publishedRows } from "./published.ts";
 import { answerOf, readingOf, type Result, summaryOfResult } from "./result.ts";
 import { CHECK_HEADS, checkRows, noticesOf, verdictOf } from "./verdict.ts";
@@ -38,20 +39,20 @@ export function reportHtml(experiment: Experiment, result: Result): string {
   const [firstPlot = "", ...otherPlots] = plotFigures(experiment.plots, result);
   const [main, ...further] = summaryOfResult(experiment, result).map(({ title, text, rows }) => ({
     title,
-    body: table(rows, {}) + (text === "" ? "" : `<p class="dim">${escaped(text)}</p>`),
+    body: table(rows, {}) + (text === "" ? "" : `<p class="dim">${escapeHtml(text)}</p>`),
   }));
   const { reproduces, varies } = experiment;
-  const origin = `Reproduces ${escaped(reproduces)}. Varied: ${escaped(varies)}.`;
+  const origin = `Reproduces ${escapeHtml(reproduces)}. Varied: ${escapeHtml(varies)}.`;
   const sections = [
-    answer === "" ? "" : `<p class="answer">${escaped(answer)}</p>`,
+    answer === "" ? "" : `<p class="answer">${escapeHtml(answer)}</p>`,
     notice(result),
-    ...noticesOf(result).map((text) => `<p class="notice">${escaped(text)}</p>`),
+    ...noticesOf(result).map((text) => `<p class="notice">${escapeHtml(text)}</p>`),
     `<div class="lead">${firstPlot}${main ? section(main.title, main.body) : ""}</div>`,
     ...further.map(({ title, body }) => fold(title, body)),
     otherPlots.length === 0 ? "" : fold("More plots", otherPlots.join("")),
     fold(
       "How to read it",
-      `<p>${escaped(readingOf(experiment, result))}</p><p class="dim">${origin}</p>`,
+      `<p>${escapeHtml(readingOf(experiment, result))}</p><p class="dim">${origin}</p>`,
     ),
     checks(result),
     published(experiment, result),
@@ -60,11 +61,11 @@ export function reportHtml(experiment: Experiment, result: Result): string {
     parameters(experiment, result),
     provenance(result),
   ];
-  const name = escaped(experiment.name);
+  const name = escapeHtml(experiment.name);
   const body =
     `<p class="dim">Dynamo Simulator · experiment <code>${name}</code> · engine ${result.engine} · <span class="${verdict.kind}">${verdict.text}</span></p>
-<h1>${escaped(experiment.title)}</h1>
-<p class="question">${escaped(experiment.question)}</p>
+<h1>${escapeHtml(experiment.title)}</h1>
+<p class="question">${escapeHtml(experiment.question)}</p>
 ${sections.filter((part) => part !== "").join("\n")}`;
   return reportPage(experiment.title, body);
 }
@@ -76,18 +77,18 @@ ${sections.filter((part) => part !== "").join("\n")}`;
 export function reportPage(title: string, body: string): string {
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
-<title>${escaped(title)} · Dynamo Simulator</title><style>${STYLE}</style></head><body><main>
+<title>${escapeHtml(title)} · Dynamo Simulator</title><style>${STYLE}</style></head><body><main>
 ${body}
 </main></body></html>
 `;
 }
 
 function section(title: string, body: string): string {
-  return `<section><h2>${escaped(title)}</h2>${body}</section>`;
+  return `<section><h2>${escapeHtml(title)}</h2>${body}</section>`;
 }
 
 export function fold(title: string, body: string): string {
-  return `<details><summary>${escaped(title)}</summary>${body}</details>`;
+  return `<details><summary>${escapeHtml(title)}</summary>${body}</details>`;
 }
 
 function notice({ environment: { points, shard } }: Result): string {
@@ -115,8 +116,8 @@ function checks(result: Result): string {
     const check = result.checks[i];
     let style = "open";
     if (check !== undefined) style = check.passed ? "ok" : "bad";
-    return `<tr><td class="${style}">${outcome}</td><td>${escaped(name)}</td>` +
-      `<td class="n">${shown(measured)}</td><td>${escaped(accepted)}</td></tr>`;
+    return `<tr><td class="${style}">${outcome}</td><td>${escapeHtml(name)}</td>` +
+      `<td class="n">${shown(measured)}</td><td>${escapeHtml(accepted)}</td></tr>`;
   });
   if (rows.length === 0) return "";
   const head = `<thead><tr><th>${CHECK_HEADS.join("</th><th>")}</th></tr></thead>`;
@@ -125,8 +126,8 @@ function checks(result: Result): string {
 
 function published(experiment: Experiment, { reference, parameters }: Result): string {
   if (reference === null) return "";
-  const note = reference.note === null ? "" : `<p class="dim">${escaped(reference.note)}</p>`;
-  const source = `<p class="dim">Source: ${escaped(reference.source)}.</p>`;
+  const note = reference.note === null ? "" : `<p class="dim">${escapeHtml(reference.note)}</p>`;
+  const source = `<p class="dim">Source: ${escapeHtml(reference.source)}.</p>`;
   const { comparisons } = reference;
   const body = comparisons.length === 0
     ? "<p>The published figures are for other parameters.</p>" +
@@ -170,7 +171,7 @@ function provenance({ environment, seed, startedAt, durationMs }: Result): strin
     ["points", `${environment.points.done} of ${environment.points.total}`],
   ];
   const rows = facts.map(([fact, value]): Row => ({ fact, value }));
-  return fold("Repeat it", `<pre>${escaped(environment.command)}</pre>${table(rows, {})}`);
+  return fold("Repeat it", `<pre>${escapeHtml(environment.command)}</pre>${table(rows, {})}`);
 }
 
 export function table(rows: readonly Row[], abouts: Readonly<Record<string, string>>): string {
@@ -180,8 +181,8 @@ export function table(rows: readonly Row[], abouts: Readonly<Record<string, stri
   const numeric = new Set(names.filter((name) => rows.every((row) => isNumberOrEmpty(row[name]))));
   const kind = (name: string) => numeric.has(name) ? ' class="n"' : "";
   const head = names.map((name) => {
-    const heading = escaped(columnHead(name, abouts[name]));
-    return `<th${kind(name)} title="${escaped(abouts[name] ?? "")}">${heading}</th>`;
+    const heading = escapeHtml(columnHead(name, abouts[name]));
+    return `<th${kind(name)} title="${escapeHtml(abouts[name] ?? "")}">${heading}</th>`;
   });
   const body = rows.slice(0, ROWS_SHOWN_MAX).map((row) =>
     `<tr>${names.map((name) => `<td${kind(name)}>${shown(row[name] ?? null)}</td>`).join("")}</tr>`
@@ -200,6 +201,6 @@ function wrapped(table: string): string {
 
 function shown(cell: Cell): string {
   if (cell === null) return "–";
-  if (typeof cell !== "number") return escaped(`${cell}`);
+  if (typeof cell !== "number") return escapeHtml(`${cell}`);
   return Number.isInteger(cell) ? `${cell}` : `${Number(cell.toPrecision(5))}`;
 }

@@ -2,9 +2,9 @@
  * The index page of many reports: the experiments, their questions, and whether their checks
  * passed.
  */
+import escapeHtml from "escape-html";
 import { formatSeconds } from "../../text/format.ts";
 import type { Experiment } from "../experiment.ts";
-import { escaped } from "./plot_svg.ts";
 import { reportPage } from "./report_html.ts";
 import type { Result } from "./result.ts";
 import { verdictOf } from "./verdict.ts";
@@ -23,8 +23,8 @@ export function listHtml(reports: readonly ListedReport[]): string {
     const { kind, text } = points.done < points.total
       ? { kind: "bad", text: `${points.done} of ${points.total} points` }
       : verdictOf(result);
-    const question = escaped(experiment.question);
-    return `<tr><td><a href="${escaped(path)}">${escaped(experiment.name)}</a></td>` +
+    const question = escapeHtml(experiment.question);
+    return `<tr><td><a href="${escapeHtml(path)}">${escapeHtml(experiment.name)}</a></td>` +
       `<td>${engine}</td><td class="${kind}">${text}</td>` +
       `<td class="n">${formatSeconds(durationMs)}</td><td>${question}</td></tr>`;
   });

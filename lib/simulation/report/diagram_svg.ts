@@ -2,6 +2,7 @@
  * A space-time diagram as SVG: sloped arrows for messages, crosses for lost messages, marks for
  * client operations and faults. Shapes carry the same information as colours.
  */
+import escapeHtml from "escape-html";
 import type { Diagram, DiagramMessage, DiagramNote } from "./diagram.ts";
 
 const LANE_GAP = 150;
@@ -24,7 +25,7 @@ export function renderSvg(diagram: Diagram): string {
   const y = (at: number) => TOP + (scale.get(at) ?? 0) * ROW;
   const bottom = height - ROW / 2;
   const lifelines = diagram.lanes.map((lane, i) =>
-    `<text class="lane" x="${laneX(i)}" y="${TOP - 28}">${escape(lane)}</text>` +
+    `<text class="lane" x="${laneX(i)}" y="${TOP - 28}">${escapeHtml(lane)}</text>` +
     `<line class="life" x1="${laneX(i)}" y1="${TOP - 18}" x2="${laneX(i)}" y2="${bottom}"/>`
   );
   const times = [...scale].map(([at, row]) => {
@@ -34,11 +35,11 @@ export function renderSvg(diagram: Diagram): string {
   const end = Math.max(0, ...scale.keys());
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" aria-labelledby="title">`,
-    `<title id="title">${escape(diagram.title)}</title>`,
+    `<title id="title">${escapeHtml(diagram.title)}</title>`,
     `<style>${STYLE}</style>`,
     `<defs><marker id="head" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="8" markerHeight="8" orient="auto"><path d="M0,0 L8,4 L0,8 z"/></marker></defs>`,
     `<rect class="paper" width="${width}" height="${height}"/>`,
-    `<text class="title" x="${MARGIN}" y="20">${escape(diagram.title)}</text>`,
+    `<text class="title" x="${MARGIN}" y="20">${escapeHtml(diagram.title)}</text>`,
     ...lifelines,
     ...times,
     ...diagram.messages.map((message) => drawMessage(message, y, end)),
@@ -83,10 +84,10 @@ function drawMessage(message: DiagramMessage, y: (at: number) => number, end: nu
     ? ""
     : `<path class="cross" d="M${x2 - 4},${y2 - 4} l8,8 m0,-8 l-8,8"/>`;
   const classes = lost === null ? "message" : "message lost";
-  const label = escape(shortened(text));
+  const label = escapeHtml(shortened(text));
   const labelX = (x1 + x2) / 2 + 6;
   const labelY = (y1 + y2) / 2 - 4;
-  return `<g><title>${escape(details)}</title>` +
+  return `<g><title>${escapeHtml(details)}</title>` +
     `<line class="${classes}" x1="${x1}" y1="${y1}" x2="${x2}" y2="${y2}"/>` +
     `${cross}<text class="text" x="${labelX}" y="${labelY}">${label}</text></g>`;
 }
@@ -98,15 +99,12 @@ function drawNote(note: DiagramNote, y: (at: number) => number, lanes: number): 
     ? `<path class="fault" d="M${x},${at - 7} l7,12 h-14 z"/>`
     : `<circle class="operation" cx="${x}" cy="${at}" r="4"/>`;
   const textX = laneX(lanes - 1) + 16;
-  return `<g><title>${escape(note.text)}</title>${mark}` +
-    `<text class="text" x="${textX}" y="${at + 4}">${escape(shortened(note.text, 70))}</text></g>`;
+  return `<g><title>${escapeHtml(note.text)}</title>${mark}` +
+    `<text class="text" x="${textX}" y="${at + 4}">${
+      escapeHtml(shortened(note.text, 70))
+    }</text></g>`;
 }
 
 function shortened(text: string, lengthMax = 24): string {
   return text.length <= lengthMax ? text : `${text.slice(0, lengthMax - 1)}…`;
-}
-
-function escape(text: string): string {
-  return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;")
-    .replaceAll('"', "&quot;");
 }
