@@ -1,4 +1,5 @@
 /** The warnings of `admin status` that no node can raise about itself. */
+import { sum } from "d3-array";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { FindingCode } from "../../lib/health/steps.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
@@ -52,8 +53,4 @@ export function lagWarnings(member: Holder, all: readonly Holder[]): AdminWarnin
   ];
   if (facts.length === 0) return [];
   return [{ code: "lagging", text: `it lags far behind: ${facts.join(", and ")}` }];
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, each) => total + each, 0);
 }

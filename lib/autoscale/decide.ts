@@ -6,11 +6,12 @@
  * The reactive rule is that of Kubernetes' Horizontal Pod Autoscaler. The predictive rule also
  * applies it to a forecast, so that a join can finish before its node is needed.
  */
+import { sum } from "d3-array";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { shorten, wordFor } from "../text/format.ts";
 import { type Policy, policyProblem } from "./policy.ts";
 import type { Sample } from "./sample.ts";
-import { equalZones, forecast, type Load, loadsOf, sum, TOLERANCE } from "./signal.ts";
+import { equalZones, forecast, type Load, loadsOf, TOLERANCE } from "./signal.ts";
 
 export interface Decision {
   /**

@@ -3,6 +3,7 @@
  * cluster. Latency would show an overload only after it has begun. The rate of served requests
  * would not do either, because it never exceeds the capacity, however many nodes are missing.
  */
+import { mean, sum } from "d3-array";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import type { Policy } from "./policy.ts";
 import type { Sample } from "./sample.ts";
@@ -47,7 +48,7 @@ function excessOf(rates: Load["excess"], seconds: number, policy: Policy): Load[
   const isHot = (rate: number) =>
     rate > Math.max(usual * HOT_FACTOR, policy.capacityPerSecond * policy.targetShare / 2) &&
     rate - usual > HOT_DEVIATIONS * Math.sqrt((rate + usual) / seconds);
-  const shared = mean(sorted.filter((rate) => !isHot(rate)));
+  const shared = mean(sorted.filter((rate) => !isHot(rate))) as number;
   return new Map([...rates].flatMap(([id, rate]) => isHot(rate) ? [[id, rate - shared]] : []));
 }
 
@@ -67,15 +68,7 @@ export function equalZones({ members, zones }: Sample, { n }: Policy): (readonly
  */
 function zoneFactor(id: NodeId, zones: readonly (readonly NodeId[])[]): number {
   const size = zones.find((zone) => zone.includes(id))?.length;
-  return size === undefined ? 1 : size / mean(zones.map((zone) => zone.length));
-}
-
-export function sum(values: Iterable<number>): number {
-  return [...values].reduce((total, value) => total + value, 0);
-}
-
-export function mean(values: readonly number[]): number {
-  return sum(values) / values.length;
+  return size === undefined ? 1 : size / (mean(zones, (zone) => zone.length) as number);
 }
 
 const ratesOf = (loads: readonly Load[]) => loads.map(({ perSecond }) => perSecond);
@@ -110,7 +103,7 @@ export function loadsOf(samples: readonly Sample[], policy: Policy): Load[] {
       .map(([id, { rates }]) => [id, rates / count] as const);
     const sinceMs = samples[first - 1]?.atMs ?? (samples[0] as Sample).atMs - 1000;
     const excess = excessOf(new Map(rates), (atMs - sinceMs) / 1000, policy);
-    return { atMs, perSecond: mean(totals.slice(first, last + 1)), excess };
+    return { atMs, perSecond: mean(totals.slice(first, last + 1)) as number, excess };
   });
 }
 
@@ -129,8 +122,8 @@ export function forecast(loads: readonly Load[], { periodMs, leadMs }: Policy): 
   const then = loads.slice(0, index + 1).filter(({ atMs }, i) =>
     i === index || atMs > thenMs - leadMs
   );
-  const today = mean(ratesOf(loads.slice(-then.length)));
-  const before = mean(ratesOf(then));
+  const today = mean(ratesOf(loads.slice(-then.length))) as number;
+  const before = mean(ratesOf(then)) as number;
   const tolerated = Math.min(Math.max(today, before * (1 - TOLERANCE)), before * (1 + TOLERANCE));
   return Math.max(0, Math.max(...ratesOf(ahead)) + today - tolerated);
 }

@@ -5,6 +5,7 @@
  * The samples are cut at some of their quantiles, and between two cuts all latencies are equally
  * likely. The cuts are closer in the tail, because a quorum waits for the slow replicas.
  */
+import { quantileSorted } from "d3-array";
 import { type Distribution, LEGS, type Legs } from "../random/latency.ts";
 
 /** The quantiles at which the samples are cut, each as the share of samples below it. */
@@ -27,8 +28,8 @@ export function measuredSpec(legs: Legs): string {
 
 function distributionSpec({ shape, spec }: Distribution): string {
   if (shape.kind !== "empirical") return spec;
-  const sorted = shape.samples.toSorted();
-  const cuts = CUTS.map((share) => Number(quantile(sorted, share).toPrecision(DIGITS)));
+  const sorted = [...shape.samples.toSorted()];
+  const cuts = CUTS.map((share) => Number(quantileSorted(sorted, share)?.toPrecision(DIGITS)));
   const pieces: { weight: number; low: number; high: number }[] = [];
   for (const [i, share] of CUTS.entries()) {
     const low = cuts[i - 1];
@@ -45,15 +46,4 @@ function distributionSpec({ shape, spec }: Distribution): string {
   if (texts.length === 1) return texts[0] as string;
   const terms = pieces.map(({ weight }, i) => `${Number(weight.toFixed(6))}*${texts[i]}`);
   return `mix(${terms.join("+")})`;
-}
-
-/**
- * Returns the value below which the given share of the sorted samples lies, interpolating between
- * two samples.
- */
-function quantile(sorted: Float64Array, share: number): number {
-  const place = share * (sorted.length - 1);
-  const below = sorted[Math.floor(place)] as number;
-  const above = sorted[Math.ceil(place)] as number;
-  return below + (above - below) * (place - Math.floor(place));
 }

@@ -3,7 +3,7 @@
  * reactive autoscaler and a predictive one.
  */
 import { listed } from "../../text/format.ts";
-import { mean, sum } from "../../autoscale/signal.ts";
+import { mean, sum } from "../../stats/totals.ts";
 import { HOT_KEY, PARTITIONS, SLOW_MS } from "../engines/simulated_days.ts";
 import {
   type Check,

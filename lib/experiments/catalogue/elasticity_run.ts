@@ -3,7 +3,7 @@
  * policy.
  */
 import type { Policy } from "../../autoscale/policy.ts";
-import { mean } from "../../autoscale/signal.ts";
+import { mean } from "../../stats/totals.ts";
 import { curve, decimal, integer, integers, type Values } from "../../config/parameters.ts";
 import { parseCurve } from "../../random/load_curve.ts";
 import type { FaultHook } from "../../simulation/world/fault_hook.ts";

@@ -3,6 +3,7 @@
  * soon a dead node is noticed, against how often a running node is suspected. The network loses
  * some messages throughout.
  */
+import { mean, median } from "d3-array";
 import { decimal, decimals, flag, integer, integers } from "../../config/parameters.ts";
 import { SimulatedCluster } from "../engines/simulated_cluster.ts";
 import {
@@ -156,16 +157,14 @@ export const FAILURE_DETECTION = defineExperiment({
       cluster.runFor(downMs + 30 * intervalMs - (cluster.nowMs - begunMs));
       onProgress((i + 1) / freezes);
     }
-    const mean = (values: readonly number[]) =>
-      values.length === 0 ? null : rounded(values.reduce((a, b) => a + b, 0) / values.length);
     const row: Row = {
       phi,
       intervalMs,
       interval,
-      detectMs: median(noticedMs),
+      detectMs: rounded(median(noticedMs) ?? null),
       // The mean is left empty if some node missed a freeze, because a mean of only the other
       // freezes would be too low.
-      detectAllMs: allMs.length === freezes ? mean(allMs) : null,
+      detectAllMs: allMs.length === freezes ? rounded(mean(allMs) ?? null) : null,
       mistakesPerHour: rounded(mistakes / pairHours),
       callMistakesPerHour: rounded(callMistakes / pairHours),
       unnoticed,
@@ -219,10 +218,4 @@ export const FAILURE_DETECTION = defineExperiment({
 
 function timeText(ms: number): string {
   return Number.isNaN(ms) ? "never" : `${ms} ms`;
-}
-
-function median(values: readonly number[]): number | null {
-  const sorted = values.toSorted((a, b) => a - b);
-  const middle = sorted[Math.floor(sorted.length / 2)];
-  return middle === undefined ? null : rounded(middle);
 }

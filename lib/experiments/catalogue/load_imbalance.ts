@@ -24,6 +24,7 @@ import {
   requireAtMost,
 } from "../../config/parameters.ts";
 import { type KeySource, uniform, zipfian } from "../../random/keys.ts";
+import { sum } from "../../stats/totals.ts";
 import { COUNT_MAX } from "../workload/load.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 import { loadsOf } from "./load_balance.ts";
@@ -317,7 +318,6 @@ interface Window {
   readonly received: Map<string, number>;
 }
 
-const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
 const isOff = (count: number, mean: number, threshold: number) =>
   100 * Math.abs(count - mean) > threshold * mean + 1e-6;
 

@@ -4,6 +4,7 @@
  */
 import { choices, decimal, integer, latency, requireAtMost } from "../../config/parameters.ts";
 import { COORDINATOR_CHOICES, READ_FANOUTS } from "../../dynamo/types/config.ts";
+import { mean } from "../../stats/totals.ts";
 import {
   type Check,
   checkAtLeast,
@@ -247,10 +248,6 @@ type Where = Partial<Variant>;
 function figuresOf(rows: readonly Row[], column: string, where: Where): number[] {
   return rows.filter((row) => Object.entries(where).every(([name, value]) => row[name] === value))
     .map((row) => numberIn(row, column));
-}
-
-function mean(figures: readonly number[]): number {
-  return figures.reduce((sum, figure) => sum + figure, 0) / figures.length;
 }
 
 /**

@@ -7,7 +7,7 @@ import { decide, type Decision } from "../../autoscale/decide.ts";
 import { LoadCounter } from "../../autoscale/load_counter.ts";
 import { historyMs, type Policy } from "../../autoscale/policy.ts";
 import { type NodeReport, type Sample, Sampler } from "../../autoscale/sample.ts";
-import { sum } from "../../autoscale/signal.ts";
+import { sum } from "../../stats/totals.ts";
 import type { SimulatedCluster, Steps } from "./simulated_cluster.ts";
 
 /** The state of the cluster, and the autoscaler's decision, at the time of one sample. */

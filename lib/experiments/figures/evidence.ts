@@ -16,6 +16,7 @@ import { recurs, singleFaults } from "../../faults/recurrence.ts";
 import { distributionOf } from "../../random/distribution.ts";
 import { parseDistribution, type Shape } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
+import { sum } from "../../stats/totals.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import { isWrite, type Operation } from "../../simulation/workload/history.ts";
 import type { LatencyRecorder } from "../../stats/histogram.ts";
@@ -140,7 +141,7 @@ function periodOf(
     ok: times.length,
     failed: operations.length - times.length,
     stale: operations.filter(({ id }) => stale.has(id)).length,
-    sumMs: sumOf(times),
+    sumMs: sum(times),
     maxMs: times.reduce((most, ms) => Math.max(most, ms), 0),
   };
 }
@@ -250,21 +251,17 @@ export function requestsAtEdge(think: string): number {
 function meanSquareOf(shape: Shape): number {
   if (shape.kind === "mix") {
     const terms = shape.terms.filter(({ weight }) => weight > 0);
-    return sumOf(terms.map((term) => term.weight * meanSquareOf(term.shape)));
+    return sum(terms.map((term) => term.weight * meanSquareOf(term.shape)));
   }
   const pause = distributionOf(shape);
   const random = SeededRandom.from("pauses");
   const pausesMs = Array.from({ length: PAUSES_DRAWN }, () => pause.sample(random));
   // The mean of samples from a very heavy tail falls short of the true mean, so the samples are
   // scaled up to match it.
-  const scale = PAUSES_DRAWN * pause.mean() / sumOf(pausesMs) || 1;
+  const scale = PAUSES_DRAWN * pause.mean() / sum(pausesMs) || 1;
   return scale ** 2 * sumOfSquares(pausesMs) / PAUSES_DRAWN;
 }
 
-function sumOf(numbers: readonly number[]): number {
-  return numbers.reduce((sum, each) => sum + each, 0);
-}
-
 function sumOfSquares(numbers: readonly number[]): number {
-  return sumOf(numbers.map((each) => each ** 2));
+  return sum(numbers.map((each) => each ** 2));
 }

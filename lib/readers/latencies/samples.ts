@@ -4,6 +4,7 @@
  * four, or the output of a measuring tool. The reader reports what it has read. If a file can be
  * read in two ways, the reader refuses it, or takes the likelier way and says so.
  */
+import { max, median } from "d3-array";
 import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../random/latency.ts";
 import { checkFirstPart, firstPart } from "../../tables/first_part.ts";
 import { LineError, type Measurements, type SampleOptions } from "../../tables/measurements.ts";
@@ -70,9 +71,8 @@ export function readSamples(
       isHalved ? values.map((value) => value / 2) : values,
     );
   };
-  const sorted = Float64Array.from([...ms.values()].flat()).sort();
-  const at = (index: number) => sorted[index] as number;
-  const medianMs = (at((sorted.length - 1) >> 1) + at(sorted.length >> 1)) / 2;
+  const all = [...ms.values()].flat();
+  const medianMs = median(all) as number;
   const notes = [...about.notes, ...about.units.length === 0 ? unitWarnings(text, medianMs) : []];
   if (["ping", "a log"].includes(about.format) && /<\d+ ?ms/.test(text)) {
     notes.push("<1ms counts as 1 ms.");
@@ -85,7 +85,7 @@ export function readSamples(
       R: distribution("R"),
       S: distribution("S"),
     }),
-    summary: { ...about, notes, medianMs, largestMs: at(sorted.length - 1), isHalved, isAssumed },
+    summary: { ...about, notes, medianMs, largestMs: max(all) as number, isHalved, isAssumed },
   };
 }
 
