@@ -2,6 +2,7 @@
  * Reads a YCSB core workload file as the workload of a scenario. Missing properties get the
  * defaults of YCSB's CoreWorkload.
  */
+import { Pair, parseLines } from "dot-properties";
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import { formatShare, listed, plural } from "../text/format.ts";
 import { firstPart } from "../tables/first_part.ts";
@@ -28,20 +29,17 @@ const PATTERNS: ReadonlyMap<string, string> = new Map([
  * used, so that the file's description can list the unread ones and the defaults.
  */
 class Properties {
-  readonly #given = new Map<string, { line: number; value: string }>();
+  readonly #given = new Map<string, { offset: number; value: string }>();
+  readonly #text: string;
   readonly unread = new Set<string>();
   readonly defaults: string[] = [];
 
   constructor(text: string) {
-    const lines = text.split("\n").map((line) => line.trim());
-    for (let at = 0; at < lines.length; at++) {
-      const line = at + 1;
-      let entry = lines[at] as string;
-      if (/^([#!]|$)/.test(entry)) continue;
-      while (/(?<!\\)(\\\\)*\\$/.test(entry)) entry = entry.slice(0, -1) + (lines[++at] ?? "");
-      const [, name = "", value = ""] = /^([^\s=:]*)\s*[=:]?\s*(.*)/.exec(entry) ?? [];
-      this.#given.set(name, { line, value });
-      this.unread.add(name);
+    this.#text = text;
+    for (const pair of parseLines(text, true)) {
+      if (!(pair instanceof Pair)) continue;
+      this.#given.set(pair.key, { offset: pair.range[0], value: pair.value.trim() });
+      this.unread.add(pair.key);
     }
   }
 
@@ -74,7 +72,8 @@ class Properties {
   }
 
   refuse(name: string, rule: string): never {
-    const { line = 1, value = "" } = this.#given.get(name) ?? {};
+    const { offset = 0, value = "" } = this.#given.get(name) ?? {};
+    const line = this.#text.slice(0, offset).split("\n").length;
     throw new LineError(line, `${name} must be ${rule}: it is '${value}'`);
   }
 }

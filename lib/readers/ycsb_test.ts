@@ -24,6 +24,8 @@ Deno.test("YCSB: Java's syntax, and each optional field", () => {
   const cases: [string, string, unknown][] = [
     ["! note \\\nthreadcount : 1\\\n  6", "clients", 16],
     ["target 50", "rate", 50],
+    ["target=50 \t", "rate", 50],
+    ["t\\u0061rget=\\u0035", "rate", 5],
     ["target=50\nreadmodifywriteproportion=1", "rate", 75],
     ["target=50\nscanproportion=3", "rate", 12.5],
     ["recordcount=9000000000", "keys", 9e9],
@@ -61,6 +63,7 @@ Deno.test("YCSB: each behaviour that a run does not follow is named", () => {
 Deno.test("YCSB: refusals name the cause", () => {
   assert.throws(() => readYcsb("[READ], Operations, 5"), /format is unknown/);
   assert.throws(() => read("readproportion=0,5"), { line: 3 });
+  assert.throws(() => read("# note\r\n\r\ntable=a\\\r\n  b\r\ntarget=\\\r\n  x"), { line: 7 });
   assert.throws(() => read("workload=TimeSeriesWorkload"), /CoreWorkload/);
   assert.throws(() => read("requestdistribution=sequential"), /latest or hotspot/);
   assert.throws(() => read("readproportion=0", "updateproportion=0"), /no operation remains/);
