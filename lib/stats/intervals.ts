@@ -29,55 +29,6 @@ export function shareOf(count: number, total: number, z: number = Z_95): Estimat
   return { measured: count / total, low, high };
 }
 
-/** The two-sided 95% quantiles of Student's t, for 1 to 9 degrees of freedom. */
-const STUDENT: readonly number[] = [12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26];
-
-/**
- * Returns the two-sided 95% quantile of Student's t. Beyond the table, it uses the first term of
- * the Cornish-Fisher expansion, which is within 2% there.
- */
-function studentFactor(degreesOfFreedom: number): number {
-  return STUDENT[degreesOfFreedom - 1] ?? Z_95 + (Z_95 ** 3 + Z_95) / (4 * degreesOfFreedom);
-}
-
-/**
- * Returns the two-sided p-value of a difference between two figures, by Student's paired test.
- * `differences` has that difference in each single run. With fewer than two runs, the result is 1.
- */
-export function chanceOfDifference(difference: number, differences: readonly number[]): number {
-  const degreesOfFreedom = differences.length - 1;
-  if (degreesOfFreedom < 1) return 1;
-  const error = (overRuns(difference, differences).high - difference) /
-    studentFactor(degreesOfFreedom);
-  // Student's distribution is a finite series in this angle (Abramowitz and Stegun, 26.7.3 and 4).
-  const angle = Math.atan2(Math.abs(difference), error * Math.sqrt(degreesOfFreedom));
-  const odd = degreesOfFreedom % 2;
-  let sum = 0;
-  let term = Math.sin(angle) * Math.cos(angle) ** odd;
-  for (let i = 2 + odd; i <= degreesOfFreedom; i += 2) {
-    sum += term;
-    term *= Math.cos(angle) ** 2 * (i - 1) / i;
-  }
-  return 1 - (odd ? 2 * (angle + sum) / Math.PI : sum);
-}
-
-/**
- * Adds a confidence interval to `measured`, a figure of all runs together. The interval comes from
- * how far the figures of the single runs lie from it (the method of sectioning), and is NaN with
- * fewer than two runs.
- *
- * The operations of one run share a ring, queues and faults, so only whole runs are independent.
- * The mean of the runs' figures would be a worse centre, because a high percentile of a short run
- * is biased.
- */
-export function overRuns(measured: number, runs: readonly number[]): Estimate {
-  const degreesOfFreedom = runs.length - 1;
-  if (degreesOfFreedom < 1) return { measured, low: NaN, high: NaN };
-  const variance = runs.reduce((sum, each) => sum + (each - measured) ** 2, 0) / degreesOfFreedom;
-  const half = studentFactor(degreesOfFreedom) * Math.sqrt(variance / runs.length);
-  return { measured, low: measured - half, high: measured + half };
-}
-
 /**
  * Returns the upper end of the confidence interval for an amount that comes in bursts, such as the
  * requests that fail in outages. Runs that happened to see few bursts show both a low amount and a

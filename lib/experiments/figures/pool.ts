@@ -2,7 +2,8 @@
  * Combines the samples of several runs, and computes their figures with 95% confidence intervals.
  */
 import { BUCKETS_MAX, type LatencyRecorder } from "../../stats/histogram.ts";
-import { type Estimate, overRuns, shareOf, upperEnd } from "../../stats/intervals.ts";
+import { type Estimate, shareOf, upperEnd } from "../../stats/intervals.ts";
+import { overRuns } from "../../stats/student.ts";
 import { type Cell, rounded, type Row } from "../experiment.ts";
 import { TOO_FEW, WHY_EMPTY } from "../report/estimates.ts";
 import { isRareAmongRuns, unseenWaitMs } from "./evidence.ts";

@@ -3,7 +3,7 @@
  * does to the same run of both points. The differences between those runs therefore show an effect
  * that the points' own intervals may hide.
  */
-import { chanceOfDifference } from "../../stats/intervals.ts";
+import { chanceOfDifference } from "../../stats/student.ts";
 import type { Row, Series } from "../experiment.ts";
 import { type Figure, FIGURES } from "../figures/figures.ts";
 import type { Definition } from "./definition.ts";

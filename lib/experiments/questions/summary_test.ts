@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { ask } from "../../../tests/support/own_results.ts";
-import { chanceOfDifference } from "../../stats/intervals.ts";
 import { readDefinition } from "./definition.ts";
 import { answerSentence, summaryTable } from "./summary.ts";
 import { plotSvg } from "../report/plot_svg.ts";
@@ -29,15 +28,6 @@ Deno.test("the answer names both ends, and compares them run by run", () => {
   assert.match(answer([wide(70.26), wide(80.41)]), /from 70% .* to 80% /);
   assert.match(answer([wide(80.2), wide(80.4)]), /from 80.2% .* to 80.4% /);
   assert.match(answer([{ served: null }]), /no point has a value/);
-});
-
-Deno.test("the chance of a difference is that of Student's table", () => {
-  for (const [runs, t] of [[2, 12.706], [3, 4.303], [4, 3.182], [5, 2.776], [10, 2.262]]) {
-    // These differences have the standard error 1.
-    const offsets = [1, -1, ...Array(runs - 2).fill(0)];
-    const differences = offsets.map((each) => t + each * Math.sqrt(runs * (runs - 1) / 2));
-    assert.equal(chanceOfDifference(t, differences).toFixed(3), "0.050");
-  }
 });
 
 Deno.test("the table has each kind of operation that failed, and no other empty rows", () => {
