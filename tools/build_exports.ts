@@ -55,14 +55,14 @@ export async function buildExports(outDir: string): Promise<void> {
   const files = {
     "client.mjs": await bundle(CLIENT, "esm"),
     ...await forNode("client.node", "nodes/client/mod.ts"),
-    ...typesOf("client", declarationsOf(CLIENT)),
+    ...typesOf("client", await declarationsOf(CLIENT)),
     "simulation.mjs": await bundle(SIMULATION, "esm", NEWER_COLLECTIONS),
     ...await forNode("simulation.node", "nodes/client/simulation.ts", NEWER_COLLECTIONS),
-    ...typesOf("simulation", declarationsOf(SIMULATION, clientTypes)),
+    ...typesOf("simulation", await declarationsOf(SIMULATION, clientTypes)),
     ...await forNode("globals", "nodes/globals/mod.ts"),
     ...typesOf("globals", "export {};\n"),
     ...await forNode("testing", TESTING),
-    ...typesOf("testing", ASYNC_DISPOSE + declarationsOf(ownPath(TESTING))),
+    ...typesOf("testing", ASYNC_DISPOSE + await declarationsOf(ownPath(TESTING))),
   };
   await Deno.mkdir(outDir, { recursive: true });
   for (const [name, text] of Object.entries(files)) {

@@ -6,7 +6,12 @@
  * simulator into a user's type check, with imports of packages that the user does not have.
  */
 import { dirname, resolve } from "node:path";
-import ts from "typescript";
+import * as ts from "typescript/ast";
+import { API, ModuleKind, ScriptTarget } from "typescript/async";
+import { compilerPath } from "./compiler_path.ts";
+
+/** The statements of the declaration file that TypeScript emits for each module, by its path. */
+type Emitted = ReadonlyMap<string, readonly ts.Statement[]>;
 
 /**
  * Another module that has its own declaration file, and the specifier with which to import that
@@ -22,12 +27,22 @@ interface Neighbour {
  * instead of declared again. Throws if a public type comes from a package, or has the same name as
  * another.
  */
-export function declarationsOf(entry: string, neighbour?: Neighbour): string {
-  const program = ts.createProgram([entry, neighbour?.entry ?? entry], {
-    target: ts.ScriptTarget.ES2023,
+export async function declarationsOf(entry: string, neighbour?: Neighbour): Promise<string> {
+  const collector = new Collector(await emit([entry, neighbour?.entry ?? entry]));
+  const imports = neighbour === undefined ? [] : [collector.importFrom(neighbour)];
+  const names = collector.addExportsOf(entry);
+  const exported = names.map((name) => collector.isValue(name) ? name : `type ${name}`);
+  return `${[...imports, ...collector.texts()].join("\n")}\nexport { ${exported.join(", ")} };\n`;
+}
+
+/** Emits the declarations of the entries, and of all our modules that they import. */
+async function emit(entries: readonly string[]): Promise<Emitted> {
+  await using api = new API({ tsserverPath: compilerPath() });
+  const program = await api.createProgram(entries, {
+    target: ScriptTarget.ES2023,
     // Without the second library, a member named `[Symbol.asyncDispose]` would be left out silently.
     lib: ["lib.es2023.full.d.ts", "lib.esnext.disposable.d.ts"],
-    module: ts.ModuleKind.Preserve,
+    module: ModuleKind.Preserve,
     allowImportingTsExtensions: true,
     declaration: true,
     emitDeclarationOnly: true,
@@ -37,19 +52,20 @@ export function declarationsOf(entry: string, neighbour?: Neighbour): string {
     // `deno check` checks the types, so they need not be checked here.
     noCheck: true,
   });
-  const collector = new Collector(program);
-  const imports = neighbour === undefined ? [] : [collector.importFrom(neighbour)];
-  const names = collector.addExportsOf(entry);
-  const exported = names.map((name) => collector.isValue(name) ? name : `type ${name}`);
-  return `${[...imports, ...collector.texts()].join("\n")}\nexport { ${exported.join(", ")} };\n`;
+  const { outputFiles } = await program.emitToString();
+  const emitted = new Map<string, readonly ts.Statement[]>();
+  for (const [name, { text, sourceFileName = name }] of outputFiles) {
+    const { sourceFile } = await api.createSourceFile(name, text);
+    emitted.set(resolve(sourceFileName), sourceFile.statements);
+  }
+  return emitted;
 }
 
 class Collector {
-  private readonly emitted = new Map<string, readonly ts.Statement[]>();
   private readonly found = new Map<string, ts.Statement>();
   private imported: readonly string[] = [];
 
-  constructor(private readonly program: ts.Program) {}
+  constructor(private readonly emitted: Emitted) {}
 
   /**
    * Collects the module's exports. Returns their names, and the names of the types that they
@@ -75,18 +91,11 @@ class Collector {
     return `import { ${this.imported.join(", ")} } from "${specifier}";`;
   }
 
-  /** Returns the statements of the declaration file that TypeScript emits for one module. */
   private statementsOf(path: string): readonly ts.Statement[] {
-    const known = this.emitted.get(path);
-    if (known !== undefined) return known;
-    const source = this.program.getSourceFile(path);
-    if (source === undefined) {
+    const statements = this.emitted.get(path);
+    if (statements === undefined) {
       throw new Error(`A public type comes from ${path}, which is not ours`);
     }
-    let text = "";
-    this.program.emit(source, (_name, written) => text = written);
-    const { statements } = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
-    this.emitted.set(path, statements);
     return statements;
   }
 
@@ -125,7 +134,7 @@ function declaredBy(statement: ts.Statement): string[] {
   const declarations: readonly ts.Node[] = ts.isVariableStatement(statement)
     ? statement.declarationList.declarations
     : [statement];
-  return declarations.flatMap((each) => (each as ts.NamedDeclaration).name?.getText() ?? []);
+  return declarations.flatMap((each) => (each as { name?: ts.Node }).name?.getText() ?? []);
 }
 
 /** Returns the names between the braces of an import or an export. */
@@ -160,7 +169,7 @@ function mentionedBy(node: ts.Node, names: string[] = []): string[] {
   if (ts.isTypeQueryNode(node)) names.push(node.exprName.getText());
   if (ts.isExpressionWithTypeArguments(node)) names.push(node.expression.getText());
   // The callback must return nothing, because `forEachChild` stops at the first truthy result.
-  ts.forEachChild(node, (child) => {
+  node.forEachChild((child) => {
     mentionedBy(child, names);
   });
   return names;

@@ -3,7 +3,6 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import ts from "typescript";
 import { FAULT_KINDS } from "../../lib/faults/fault_table.ts";
 import { runScenario } from "../../lib/simulation/mod.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -247,41 +246,35 @@ function checksTypes(project: string, built: string): void {
     "typed.ts": `${TYPED} import { use as common } from "./common.cjs";
       simulate({}, (cluster) => common(cluster.client()));`,
   });
-  const { ModuleKind: Kind, ModuleResolutionKind: Resolution } = ts;
-  const strict = { target: ts.ScriptTarget.ES2022, exactOptionalPropertyTypes: true };
-  for (
-    const options of [
-      { module: Kind.Node16 },
-      { module: Kind.NodeNext },
-      { module: Kind.Preserve, moduleResolution: Resolution.Bundler },
-      { module: Kind.CommonJS, moduleResolution: Resolution.Node10, ignoreDeprecations: "6.0" },
-    ]
-  ) assert.deepEqual(errorsOf(both, { ...strict, ...options }), [], Kind[options.module]);
+  const strict = { target: "es2022", exactOptionalPropertyTypes: "true" };
+  for (const module of ["node16", "nodenext", "preserve", "commonjs"]) {
+    assert.deepEqual(errorsOf(both, { ...strict, module }), [], module);
+  }
   const uses = writeFiles(project, {
     "released.ts": RELEASED_USES,
     "narrowed.ts": NARROWED_USES,
     "all_types.ts": importsOfAllTypes(built),
   });
-  assert.deepEqual(errorsOf(uses, { ...strict, module: Kind.NodeNext }), []);
+  assert.deepEqual(errorsOf(uses, { ...strict, module: "nodenext" }), []);
   const disposing = writeFiles(project, {
     "using.ts": `import { startCluster } from "dynamo-simulator/testing";
       await using cluster = await startCluster();`,
   });
-  const lib = ["lib.es2022.full.d.ts", "lib.esnext.disposable.d.ts"];
-  assert.deepEqual(errorsOf(disposing, { ...strict, module: Kind.NodeNext, lib }), []);
+  const lib = "es2022,dom,esnext.disposable";
+  assert.deepEqual(errorsOf(disposing, { ...strict, module: "nodenext", lib }), []);
 }
 
 /** No test executes every line, so the compiler is used to find built-ins that Node.js 20 lacks. */
 Deno.test("exports: the only built-ins newer than Node.js 20 are those that the build adds", () => {
   const entries = ["client", "own_code"].map((name) => join(PROJECT, "lib", name, "mod.ts"));
   const errors = errorsOf(entries, {
-    target: ts.ScriptTarget.ES2023,
-    module: ts.ModuleKind.Preserve,
-    lib: ["es2023", "es2024.string", "dom", "dom.iterable"].map((name) => `lib.${name}.d.ts`),
-    allowImportingTsExtensions: true,
+    target: "es2023",
+    module: "preserve",
+    lib: "es2023,es2024.string,dom",
+    allowImportingTsExtensions: "true",
   });
   const missing = errors.flatMap((error) =>
-    /^(?:Property|Cannot find name) '(\w+)'(?: does not exist|\.)/.exec(error)?.[1] ?? []
+    /: (?:Property|Cannot find name) '(\w+)'(?: does not exist|\.)/.exec(error)?.[1] ?? []
   );
   assert.deepEqual([...new Set(missing)].toSorted(), ["groupBy", "union"]);
 });

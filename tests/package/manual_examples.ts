@@ -1,12 +1,11 @@
 /** Runs and compiles the examples of this manual and of the last release's against the built exports. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import ts from "typescript";
+import { compilerPath } from "../../tools/compiler_path.ts";
 import { CERT, KEY, OTHER_CERT } from "../../nodes/rpc/testing/certificates.ts";
 import { lastManual } from "../released/manual.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { PROJECT } from "../support/sources.ts";
-import { programOf } from "./typescript_program.ts";
 import { type Example, examplesOf, runIn, RUNTIMES } from "./user_project.ts";
 
 export const TOKEN = "the-token-of-this-test";
@@ -91,12 +90,13 @@ export async function runsReleasedClients(project: string): Promise<void> {
   for (const example of others) await runsPlain(project, example);
 }
 
-export function errorsOf(files: readonly string[], options: ts.CompilerOptions): string[] {
-  const all = { strict: true, noEmit: true, types: [], skipDefaultLibCheck: true, ...options };
-  return ts.getPreEmitDiagnostics(programOf(files, all))
-    .map(({ messageText, file }) =>
-      `${ts.flattenDiagnosticMessageText(messageText, " ")} (${file?.fileName})`
-    );
+/** Checks the files with `tsc`, and returns the lines that it prints. */
+export function errorsOf(files: readonly string[], options: Record<string, string>): string[] {
+  const flags = Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
+  const args = ["--strict", "--noEmit", "--skipDefaultLibCheck", ...flags, ...files];
+  const { success, stdout } = new Deno.Command(compilerPath(), { args, stderr: "inherit" })
+    .outputSync();
+  return success ? [] : new TextDecoder().decode(stdout).trim().split("\n");
 }
 
 export function writeFiles(project: string, texts: Record<string, string>): string[] {
@@ -144,5 +144,5 @@ export async function compilesExamples(project: string): Promise<void> {
       for (const [i, { code }] of examples.entries()) texts[`${name}-${page}-${i + 1}.ts`] = code;
     }
   }
-  assert.deepEqual(errorsOf(writeFiles(project, texts), { module: ts.ModuleKind.NodeNext }), []);
+  assert.deepEqual(errorsOf(writeFiles(project, texts), { module: "nodenext" }), []);
 }
