@@ -51,5 +51,8 @@ export function usersLock(): Lock {
 }
 
 if (import.meta.main) {
-  Deno.writeTextFileSync(join(PROJECT, "deno.lock"), `${JSON.stringify(usersLock(), null, 2)}\n`);
+  // Deno writes each list of platforms on one line.
+  const text = JSON.stringify(usersLock(), null, 2)
+    .replaceAll(/(?<="(?:os|cpu)": \[)[^\]]*/g, (list) => list.trim().replaceAll(/\s+/g, " "));
+  Deno.writeTextFileSync(join(PROJECT, "deno.lock"), `${text}\n`);
 }
