@@ -1,12 +1,12 @@
 /** Tests which servers are trusted with a credential, for each kind of TLS connection. */
-import { deepEqual, equal, match } from "node:assert/strict";
-import { Buffer } from "node:buffer";
+import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
+import { trustingFetch } from "../../cluster/client/trust.ts";
 import { openTlsFront } from "../process/tls_front.ts";
 import { post } from "../rpc/http2/post.ts";
+import { chainsBelow, getsRequest } from "../rpc/testing/false_server.ts";
 import { KEY, UNUSUAL_CAS } from "../rpc/testing/unusual_cas.ts";
 import { DAY_MS, makeCertificate } from "../rpc/testing/make_certificate.ts";
-import { whyUntrusted } from "../system/trust.ts";
 import { directFetch } from "./direct_fetch.ts";
 
 const [ours, other] = [makeCertificate({ name: "ca" }), makeCertificate({ name: "ca" })];
@@ -109,23 +109,22 @@ Deno.test("TLS: a false server gets no request", async (t) => {
   }
 });
 
-// Deno's server cannot present such copies, and its client would skip the proof of the key.
-Deno.test("TLS: a copy of a real certificate is refused if its unsigned bytes were changed", async () => {
-  const { raw } = new X509Certificate(makeCertificate({ issuer: ours }).cert);
-  const why = (...bytes) =>
-    whyUntrusted([new X509Certificate(Buffer.concat(bytes))], [new X509Certificate(ours.cert)]);
-  equal(await why(raw), null);
-  equal(await why(raw, Buffer.of(0)), "the certificate is malformed");
-  equal(await why(Buffer.of(0x30, 0x83, 0), raw.subarray(2)), "the certificate is malformed");
-});
-
-Deno.test("TLS: an unusual CA has signed only what it has signed", async () => {
-  for (const { ca, cert } of Object.values(UNUSUAL_CAS)) {
-    const changed = Buffer.from(new X509Certificate(cert).raw);
-    changed.write("evil", changed.indexOf("node"));
-    match(
-      await whyUntrusted([new X509Certificate(changed)], [new X509Certificate(ca)]),
-      /^no trusted/,
-    );
+Deno.test("TLS: a server with an altered or copied certificate gets no request", async (t) => {
+  const { real, forged } = chainsBelow(ours);
+  const init = { method: "POST", headers: { authorization: "Bearer the-secret" } };
+  const senders = {
+    "a node": (url) => post(url, init, ours.cert),
+    "a command": (url) => trustingFetch({ ca: ours.cert, isCaAdded: true })(url, init),
+    "the client": (url) => directFetch(ours.cert)(url, init),
+  };
+  for (const [sender, send] of Object.entries(senders)) {
+    const ask = (url) => rejects(send(url));
+    equal(await getsRequest(real, ask), true, sender);
+    for (const each of forged) {
+      await t.step(
+        `${sender}: ${each.name}`,
+        async () => equal(await getsRequest(each, ask), false),
+      );
+    }
   }
 });

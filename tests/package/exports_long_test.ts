@@ -7,6 +7,8 @@ import { FAULT_KINDS } from "../../lib/faults/fault_table.ts";
 import { runScenario } from "../../lib/simulation/mod.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { faultsFor } from "../../lib/simulation/scenario/swarm.ts";
+import { chainsBelow, getsRequest } from "../../nodes/rpc/testing/false_server.ts";
+import { makeCertificate } from "../../nodes/rpc/testing/make_certificate.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { launchBrowser } from "../support/browser.ts";
 import { PROJECT } from "../support/sources.ts";
@@ -38,6 +40,7 @@ Deno.test("exports", async (t) => {
     await t.step("the example of sets and counters runs", () => runsPlain(project, merging));
     await t.step("the client takes a token and a CA", () => runsSecure(project, secure));
     await t.step("the last release's examples run", () => runsReleasedClients(project));
+    await t.step("the client refuses an altered certificate", () => refusesForgeries(project));
     await t.step(
       "a write is sent once, and has failed only if it was not sent",
       () => reportsOutcomes(project),
@@ -58,6 +61,25 @@ Deno.test("exports", async (t) => {
     await t.step("the manuals' examples compile", () => compilesExamples(project));
   });
 });
+
+async function refusesForgeries(project: string): Promise<void> {
+  const ca = makeCertificate({ name: "ca" });
+  const { real, forged } = chainsBelow(ca);
+  for (const runtime of RUNTIMES) {
+    const ask = (url: string) =>
+      runIn(
+        project,
+        runtime,
+        `${IMPORT_CLIENT}
+        const options = ${JSON.stringify({ nodes: [url], ca: ca.cert })};
+        await new DynamoClient(options).put("key", "value");`,
+      );
+    assert.equal(await getsRequest(real, ask), true, runtime);
+    for (const each of forged) {
+      assert.equal(await getsRequest(each, ask), false, `${runtime}: ${each.name}`);
+    }
+  }
+}
 
 /**
  * Checks the outcomes that the client reports. The test program runs its own server, which picks

@@ -34,7 +34,7 @@ export async function runIn(
   await Deno.writeTextFile(join(project, "program.mjs"), code);
   const [program, ...flags]: string[] = runtime === "node"
     ? ["node"]
-    : [Deno.execPath(), "run", "--no-prompt", "--allow-net=127.0.0.1", "--allow-read=."];
+    : [Deno.execPath(), "run", "--no-prompt", "--allow-net=127.0.0.1,localhost", "--allow-read=."];
   if (runtime === "deno" && Object.keys(env).length > 0) flags.push("--allow-env");
   const args = [...flags, "program.mjs"];
   const { success, stdout, stderr } = await new Deno.Command(program as string, {
