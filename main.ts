@@ -6,6 +6,7 @@
  * standard input close. With `--attach`, the dashboard shows a cluster that runs elsewhere, and
  * leaves it running.
  */
+import "./cli/refuse_old_runtime.ts";
 import { Option } from "commander";
 import { addAttachOptions, attachedBy, type AttachOptions } from "./cli/attach_options.ts";
 import { userCommand } from "./cli/dynamo/user_command.ts";

@@ -2,6 +2,7 @@
  * `deno task admin`: the operator's command. It works on any running cluster, through the REST API
  * of its nodes.
  */
+import "./refuse_old_runtime.ts";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { z } from "zod";
 import type { ActName, PlanFields } from "../lib/client/node_requests.ts";

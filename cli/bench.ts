@@ -13,6 +13,7 @@
  * for this store, and into transactions for etcd. Batches save both stores much work, so they are
  * never compared with the other store's single calls.
  */
+import "./refuse_old_runtime.ts";
 import { InvalidArgumentError, Option } from "commander";
 import { type ClusterConfig, READ_FANOUTS } from "../lib/dynamo/types/config.ts";
 import { LaunchError } from "../cluster/launcher/launch_error.ts";

@@ -2,6 +2,7 @@
  * `deno task choose`: finds the smallest cluster that meets the user's targets, and tests that
  * advice in a run.
  */
+import "./refuse_old_runtime.ts";
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { environmentOf } from "../cluster/experiments/environment.ts";

@@ -4,6 +4,7 @@
  * The command prints the nodes' addresses on stdout, as text or as one JSON line, and events on
  * stderr. The nodes keep serving even if nobody reads these streams.
  */
+import "./refuse_old_runtime.ts";
 import { Option } from "commander";
 import { jsonLine } from "../lib/text/json_text.ts";
 import type { AutoscaleSettings } from "../lib/autoscale/live_settings.ts";

@@ -3,6 +3,7 @@
  * the command's own program with Deno. That way only one command is loaded, with the runtime flags
  * that it needs.
  */
+import "./refuse_old_runtime.ts";
 import process from "node:process";
 import { suggestion } from "../lib/text/suggestion.ts";
 import { CACHED_ONLY, IS_PACKAGE, programPath } from "../nodes/system/installation.ts";

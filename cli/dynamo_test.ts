@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import denoJson from "../deno.json" with { type: "json" };
 import packageJson from "../package.json" with { type: "json" };
+import { ownPath } from "../nodes/system/installation.ts";
 import { runOwn } from "../tests/support/programs.ts";
 import { type CommandName, COMMANDS } from "./dynamo/commands.ts";
 import { runtimeFlagsOf } from "./dynamo/runtime.ts";
@@ -21,6 +22,14 @@ Deno.test("dynamo: every command is a task with the same program and runtime set
       description: summary,
       command: ["deno run -A --cached-only", ...flags, program].join(" "),
     });
+  }
+});
+
+Deno.test("every task and command checks the runtime before it loads anything else", async () => {
+  const commands = Object.values(denoJson.tasks).map(({ command }) => command);
+  for (const [program] of `cli/dynamo.ts ${commands.join(" ")}`.matchAll(/\S+(?<!runtime)\.ts/g)) {
+    const [first] = /^import .*/m.exec(await Deno.readTextFile(ownPath(program)));
+    assert.match(first, /\/refuse_old_runtime\.ts";$/, program);
   }
 });
 

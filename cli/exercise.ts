@@ -6,6 +6,7 @@
  * After a failure, the command says which guarantee is broken and by which call, and saves the
  * smallest run that shows it. `--replay` repeats such a run with the student's function.
  */
+import "./refuse_old_runtime.ts";
 import { dirname, join } from "node:path";
 import { Option } from "commander";
 import { commandLine } from "../lib/text/command.ts";

@@ -3,6 +3,7 @@
  * experiments, `run` runs one and writes its report, and `merge` combines the results of a run that
  * was split into shards.
  */
+import "./refuse_old_runtime.ts";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
 import {

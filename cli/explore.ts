@@ -3,6 +3,7 @@
  * deviations from the default order. A violation is shrunk, drawn and written to files, together
  * with the command that replays it.
  */
+import "./refuse_old_runtime.ts";
 import { Option } from "commander";
 import type { Scope } from "../lib/simulation/explore/scope.ts";
 import { SCOPES } from "../lib/simulation/explore/scopes.ts";

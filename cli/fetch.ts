@@ -6,6 +6,7 @@
  * bundler when something is bundled. This program imports no package statically, so that it can
  * explain a failed download.
  */
+import "./refuse_old_runtime.ts";
 import { explain, quoted, withoutColours } from "../cluster/launcher/start_failures.ts";
 
 /** A small npm package. Importing it makes Deno download all packages in `deno.lock`. */

@@ -4,6 +4,7 @@
  * that replays each is printed. `fuzz merge` adds up the shards of a run, and reports them as one
  * run.
  */
+import "./refuse_old_runtime.ts";
 import { Option } from "commander";
 import { READ_FANOUTS } from "../lib/dynamo/types/config.ts";
 import {

@@ -8,6 +8,7 @@
  * for an exercise. `hand_ins.ts` picks the file that counts for each task, and `checks.ts` grades
  * it.
  */
+import "./refuse_old_runtime.ts";
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { Option } from "commander";

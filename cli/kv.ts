@@ -1,4 +1,5 @@
 /** `deno task kv`: reads and writes keys from a shell. It is a thin layer over the client library. */
+import "./refuse_old_runtime.ts";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { CA_HELP } from "../cluster/client/trust.ts";
 import { NODES_VARIABLE } from "../nodes/config/nodes_variable.ts";

@@ -2,6 +2,7 @@
  * `deno task load`: puts load on running nodes, on a cluster of the dashboard, or on any HTTP
  * server that takes PUT and GET. Exits with 1 if a threshold is missed, or no operation succeeds.
  */
+import "./refuse_old_runtime.ts";
 import process from "node:process";
 import { InvalidArgumentError, Option } from "commander";
 import { ClusterError } from "../cluster/client/cluster_error.ts";

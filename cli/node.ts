@@ -10,6 +10,7 @@
  * SIGHUP ends a process that does not listen for it. So this file listens first, and only then
  * loads the node's modules, which takes most of the start-up time.
  */
+import "./refuse_old_runtime.ts";
 import type { NodeControls } from "./node/run.ts";
 
 async function main(): Promise<void> {

@@ -2,6 +2,7 @@
  * `deno task pbs`: predicts the latency of reads and writes and the staleness of reads, for any
  * latencies and quorums, by the WARS model of "Probabilistically Bounded Staleness" (VLDB 2012).
  */
+import "./refuse_old_runtime.ts";
 import { Option } from "commander";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
 import { describeSamples, type SamplesSummary } from "../lib/readers/latencies/samples.ts";

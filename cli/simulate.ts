@@ -3,6 +3,7 @@
  * trace hash. The same flags or the same file produce the same run, event for event, on any
  * machine.
  */
+import "./refuse_old_runtime.ts";
 import { Option } from "commander";
 import { type ClusterConfig, clusterConfig, ConfigError } from "../lib/dynamo/types/config.ts";
 import type { CurveOptions } from "../lib/readers/curve_csv.ts";

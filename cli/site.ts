@@ -6,6 +6,7 @@
  * The dashboard itself renders the pages. Their links are made relative, and whatever needs a
  * server is left out.
  */
+import "./refuse_old_runtime.ts";
 import { dirname, join } from "node:path";
 import { CATALOGUE } from "../lib/experiments/catalogue/catalogue.ts";
 import { ENGINES } from "../lib/experiments/experiment.ts";

@@ -8,6 +8,7 @@
  * With `--scenario`, the faults are not random but come from a file, which `simulate --replay` can
  * also run in virtual time.
  */
+import "./refuse_old_runtime.ts";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { InvalidArgumentError, Option } from "commander";

@@ -2,6 +2,7 @@
  * `deno task check`: the checks that run no test. Formatter and linter see all code. The type checker
  * sees the source, without the tests and their helpers.
  */
+import "../cli/refuse_old_runtime.ts";
 import { DEVELOPMENT_LOCK, fetchPackages, run } from "./set_up.ts";
 import { isTest, projectFiles } from "./test_plan.ts";
 import { readJson, usersLock } from "./users_lock.ts";

@@ -8,6 +8,7 @@
  * StrykerJS is not used, because it has no seeded samples, removes no statements, and cannot run
  * fuzz seeds as its last check.
  */
+import "../cli/refuse_old_runtime.ts";
 import { Option } from "commander";
 import { SeededRandom } from "../lib/random/seeded.ts";
 import { isEquivalent } from "./mutate/equivalents.ts";

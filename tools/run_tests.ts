@@ -10,6 +10,7 @@
  * that clusters and browsers leave. Each batch's output ends with its wall and CPU time, and the
  * whole run ends with the ten slowest batches. The last line is `N passed, N failed`.
  */
+import "../cli/refuse_old_runtime.ts";
 import { existsSync } from "node:fs";
 import { constants, getPriority, setPriority } from "node:os";
 import { join, relative, resolve } from "node:path";

@@ -3,6 +3,7 @@
  * of a checkout, and measures the CPU time until plain seeds find it, in three ranges of seeds.
  * With `--guards`, the bugs are the removals of the core's guards.
  */
+import "../cli/refuse_old_runtime.ts";
 import { Option } from "commander";
 import {
   EXIT_REFUSED,

@@ -2,6 +2,7 @@
  * `dynamo-simulator/testing`: a throw-away cluster of processes for a test in Node.js or Deno.
  * Everything that this file exports is public API.
  */
+import "../../nodes/system/require_runtime.ts";
 import { spawn } from "node:child_process";
 import type { Socket } from "node:net";
 import process from "node:process";

@@ -1,4 +1,5 @@
 /** `dynamo-simulator/client` in Node.js and Deno. Its types are those of `lib/client/mod.ts`. */
+import "../system/require_runtime.ts";
 import { BUILT_IN } from "../../lib/client/ambient.ts";
 import { TIMING } from "../../lib/client/deadline.ts";
 import { type ClientOptions, DynamoClient as PortableClient } from "../../lib/client/mod.ts";

@@ -1,6 +1,7 @@
 /**
  * `dynamo-simulator/simulation` in Node.js and Deno. Its types are those of `lib/own_code/mod.ts`.
  */
+import "../system/require_runtime.ts";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -7,6 +7,7 @@
  * *sandbox* (the user's function or one of its processes) is simulated. Any other call goes to the
  * real function.
  */
+import "../system/require_runtime.ts";
 import { ROUTER, type Router, routerOf } from "../../lib/client/ambient.ts";
 import type { Sandbox } from "../../lib/own_code/sandbox.ts";
 import { routeDenoErrors, routeProcessErrors } from "./background_errors.ts";

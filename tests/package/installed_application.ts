@@ -33,8 +33,7 @@ const SIMULATED = ["globals", "dates", "answers", "shop", "classic_bugs"];
 /** The test files that use libraries, and may also open real sockets. */
 const WITH_SOCKETS = ["sockets", "mocks"];
 /**
- * These test files depend on a runtime's internals, so they run on the oldest supported Node.js and
- * on the pinned one.
+ * These test files depend on a runtime's internals, so they run on the pinned Node.js.
  */
 const PROBES = ["socket_probes", "work_probes", "races", "exits", "exit_codes", "process_events"];
 /** The census classes the names of this release of Node.js, and of the Deno that the package pins. */
@@ -44,7 +43,7 @@ const DENO = ["-A", "--no-config", "--no-check", "--node-modules-dir=manual"];
 const DENO_TEST = [Deno.execPath(), "test", ...DENO];
 
 /** Installs a release of Node.js from npm, and returns the path of the program. */
-async function installNode(folder: string, version: string): Promise<string> {
+export async function installNode(folder: string, version: string): Promise<string> {
   await Deno.mkdir(folder);
   const name = `node-${process.platform}-${process.arch}`;
   const flags = ["--prefix=.", "--no-audit", "--ignore-scripts", "--no-bin-links"];
@@ -108,12 +107,10 @@ async function installApplication(t: Deno.TestContext, user: Installed) {
 
 /** Runs those of the application's tests that use real sockets or real time. */
 export async function testsRuntimes(t: Deno.TestContext, user: Installed): Promise<void> {
-  const { cwd, passes, passAll } = await installApplication(t, user);
+  const { cwd, passAll } = await installApplication(t, user);
   await passAll("Node.js", WITH_SOCKETS, "node", "--test");
-  for (const [version, names] of [["20", PROBES], [PINNED_NODE, [...PROBES, "census"]]] as const) {
-    const node = await installNode(join(cwd, `node-${version}`), version);
-    await passAll(`Node.js ${(await passes(node, "--version")).trim()}`, names, node, "--test");
-  }
+  const node = await installNode(join(cwd, "pinned-node"), PINNED_NODE);
+  await passAll(`Node.js ${PINNED_NODE}`, [...PROBES, "census"], node, "--test");
   const inDeno = [...WITH_SOCKETS, ...PROBES, "deno_serve"];
   await passAll("Deno", inDeno, ...DENO_TEST, "--preload=./preload.mjs");
   const unstable = ["test", ...DENO, ...UNSTABLE, "--preload=./preload.mjs"];
