@@ -399,10 +399,6 @@ export const STEPS = {
     "Read each such key, merge its values, and put the result with the read's context. Then see " +
     '"A virtual machine was reverted" in docs/recovery.md.',
   "certificate-expiring": renew("certificate-expiring"),
-  "certificate-version-1": () =>
-    "Add a new CA to every --ca. Give all nodes certificates from it, with a subjectAltName. Take " +
-    "the old CA out of every --ca, as a copy works for as long as that is trusted. Send SIGHUP " +
-    "to all nodes after each of these steps. Then change the secret and the token.",
   "reload-failed": () => "Correct the files before any restart, and send SIGHUP again.",
   "unknown-variable": (nodes) => `Restart ${oneByOne(nodes)} with the right name, or without it.`,
   "unknown": () => "Do what the warning says: it comes from another release.",

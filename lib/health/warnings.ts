@@ -36,7 +36,6 @@ export const WARNING_CODES = [
   "certificate-expiring",
   "certificate-expired",
   "certificate-not-yet-valid",
-  "certificate-version-1",
   "reload-failed",
 ] as const;
 

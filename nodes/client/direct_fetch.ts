@@ -25,7 +25,6 @@ import { TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
 import { CLIENT_IDLE_MS } from "../../lib/node_api/stopping.ts";
 import { joinedBytes } from "../../lib/text/bytes.ts";
 import { explainTlsError } from "../system/certificate_dates.ts";
-import { requireTrusted } from "../system/trust.ts";
 
 /**
  * Ends the message of a request whose new connection was reset. The kernel does that to connections
@@ -104,7 +103,7 @@ class Connections {
   private readonly secure: https.Agent;
 
   /** `ca` replaces the runtime's trusted certificates, and `lookup` replaces its DNS resolver. */
-  constructor(private readonly ca: string | undefined, lookup?: LookupFunction) {
+  constructor(ca: string | undefined, lookup?: LookupFunction) {
     // An empty `proxyEnv` keeps Deno's agents from obeying NODE_USE_ENV_PROXY.
     const pooling = {
       keepAlive: true,
@@ -152,7 +151,7 @@ class Connections {
       const usedMs = lastUsedMs.get(socket);
       if (usedMs === undefined) {
         isNewConnection = true;
-        untilUsable(socket, this.ca).then(() => sendOn(socket), (error) => request.destroy(error));
+        untilUsable(socket).then(() => sendOn(socket), (error) => request.destroy(error));
       } else if (Date.now() - usedMs < CLIENT_IDLE_MS) sendOn(socket);
       else {
         // The connection has been idle too long, and the node may have stopped meanwhile. The
@@ -216,14 +215,13 @@ class Connections {
  * Resolves once the socket is connected and, with TLS, trusted. Never settles if connecting fails,
  * which the socket's request reports instead.
  */
-async function untilUsable(socket: Socket | TLSSocket, ca: string | undefined): Promise<void> {
+async function untilUsable(socket: Socket | TLSSocket): Promise<void> {
   const event = (name: string) => new Promise((resolve) => socket.once(name, resolve));
   if (!("encrypted" in socket)) {
     if (socket.connecting) await event("connect");
     return;
   }
   if (!socket.authorized && !socket.authorizationError) await event("secureConnect");
-  await requireTrusted(socket, ca);
 }
 
 /** Returns an error's message. For a host with several addresses, joins the message for each. */

@@ -5,7 +5,6 @@ import { trustingFetch } from "../../cluster/client/trust.ts";
 import { openTlsFront } from "../process/tls_front.ts";
 import { post } from "../rpc/http2/post.ts";
 import { chainsBelow, getsRequest } from "../rpc/testing/false_server.ts";
-import { KEY, UNUSUAL_CAS } from "../rpc/testing/unusual_cas.ts";
 import { DAY_MS, makeCertificate } from "../rpc/testing/make_certificate.ts";
 import { directFetch } from "./direct_fetch.ts";
 
@@ -70,9 +69,6 @@ Deno.test("TLS: a chain that a trusted CA has signed gets the credential, in any
     "a root of version 1": [chain(makeCertificate({ issuer: oldRoot }), oldRoot), oldRoot.cert],
     "a root that has expired": [v1(endedRoot), endedRoot.cert],
     "a trusted intermediate of version 1": [chain(v1(middle), middle), middle.cert],
-    "P-521": [{ ...UNUSUAL_CAS["P-521"], key: KEY }, UNUSUAL_CAS["P-521"].ca],
-    "RSA-PSS": [{ ...UNUSUAL_CAS["RSA-PSS"], key: KEY }, UNUSUAL_CAS["RSA-PSS"].ca],
-    "RSA-6144": [{ ...UNUSUAL_CAS["RSA-6144"], key: KEY }, UNUSUAL_CAS["RSA-6144"].ca],
   };
   for (const [name, [tls, ca = ours.cert]] of Object.entries(cases)) {
     await t.step(name, async () => deepEqual(await outcomes(tls, ca), ["sent", "sent"]));
@@ -84,8 +80,7 @@ Deno.test("TLS: a false server gets no request", async (t) => {
   const real = makeCertificate({ name: "middle", issuer: ours, isCa: true });
   const [server, oldServer] = [makeCertificate({ issuer: ours }), v1(ours, { name: "elsewhere" })];
   const ended = makeCertificate({ name: "ended", issuer: ours, isCa: true, endsInMs: -DAY_MS });
-  // From 2.9.10 on, Deno refuses these chains itself, with OpenSSL's messages.
-  const unsigned = /no trusted CA has signed the|signature failure|certificate purpose/;
+  const unsigned = /signature failure|certificate purpose/;
   const cases = {
     "another CA with the name of ours": [v1(other), unsigned],
     "with that CA": [chain(v1(other), other), unsigned],
@@ -94,17 +89,15 @@ Deno.test("TLS: a false server gets no request", async (t) => {
     "an intermediate of version 1": [chain(makeCertificate({ issuer: middle }), middle), unsigned],
     "beside a real intermediate": [chain(v1(middle), real, middle), unsigned],
     "signed by a server": [chain(v1(server), server), unsigned],
-    "signed by a server of version 1": [chain(v1(oldServer), oldServer), /as a CA|purpose/],
+    "signed by a server of version 1": [chain(v1(oldServer), oldServer), /purpose/],
     "expired": [v1(ours, { endsInMs: -DAY_MS }), /certificate has expired/],
     "not yet valid": [v1(ours, { startsInMs: DAY_MS }), /certificate is not yet valid/],
     "an expired intermediate": [chain(v1(ended), ended), /certificate has expired/],
     "for another host": [oldServer, /does not match/],
-    "P-521": [v1(makeCertificate({ name: "P-521" })), unsigned, UNUSUAL_CAS["P-521"].ca],
-    "RSA-6144": [v1(makeCertificate({ name: "RSA-6144" })), unsigned, UNUSUAL_CAS["RSA-6144"].ca],
   };
-  for (const [name, [tls, reason, ca = ours.cert]] of Object.entries(cases)) {
+  for (const [name, [tls, reason]] of Object.entries(cases)) {
     await t.step(name, async () => {
-      for (const outcome of await outcomes(tls, ca)) match(outcome, reason);
+      for (const outcome of await outcomes(tls, ours.cert)) match(outcome, reason);
     });
   }
 });

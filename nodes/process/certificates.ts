@@ -4,8 +4,7 @@
  */
 import type { X509Certificate } from "node:crypto";
 import { dateText } from "../system/certificate_dates.ts";
-import { isVersion1 } from "../system/signatures.ts";
-import { requireTrusted, systemRoots } from "../system/trust.ts";
+import { systemRoots } from "../system/trust.ts";
 import { certificatesIn, type Credentials, USABLE_KEYS } from "./credentials.ts";
 import type { TlsOptions } from "./tls_front.ts";
 
@@ -28,8 +27,6 @@ export interface CertificateInUse {
   /** The beginning of the certificate's validity, in milliseconds since 1970. */
   readonly startsAtMs: number;
   readonly endsAtMs: number;
-  /** True if this is the node's own certificate and has X.509 version 1. */
-  readonly isOwnVersion1: boolean;
 }
 
 /**
@@ -48,7 +45,6 @@ export function certificatesInUse({ tls, ca }: TlsFiles): CertificateInUse[] {
     name: `the certificate '${each.subject?.replaceAll("\n", ", ") ?? ""}' of --${file}`,
     startsAtMs: Date.parse(each.validFrom),
     endsAtMs: Date.parse(each.validTo),
-    isOwnVersion1: each === own[0] && isVersion1(each),
   });
   return [
     ...sharedBy(chain, own).map(describe("cert")),
@@ -166,7 +162,7 @@ function chainOf(own: X509Certificate[], trusted: X509Certificate[]): X509Certif
 
 /**
  * True if `issuer` appears to have signed the certificate. This only selects the certificates whose
- * dates are watched; `system/trust.ts` decides what is trusted.
+ * dates are watched; the handshake decides what is trusted.
  */
 function seemsSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
   if (issuer.subject !== certificate.issuer) return false;
@@ -241,8 +237,6 @@ async function shakeHands(
     return { side: "server", message: (error as Error).message };
   }
   const client = connect({ ...trust, socket: near, checkServerIdentity: () => undefined });
-  client.on("error", failAs("client")).once("secureConnect", () => {
-    requireTrusted(client, trust.ca).then(() => resolve(null), failAs("client"));
-  });
+  client.on("error", failAs("client")).once("secureConnect", () => resolve(null));
   return await promise.finally(() => [client, near, far].forEach((each) => each.destroy()));
 }

@@ -52,12 +52,6 @@ Deno.test("the warning begins in the last third of a certificate's life, and at 
   }
 });
 
-Deno.test("a node warns if its own certificate is of version 1, and not if its CA's is", () => {
-  const old = makeCertificate({ name: "old", isVersion1: true });
-  deepEqual(codesOf([old], old), ["certificate-version-1"]);
-  deepEqual(codesOf([makeCertificate({ issuer: old }), old], old), []);
-});
-
 Deno.test("new certificates that cannot work are refused", async () => {
   const oldCa = makeCertificate({ name: "old", endsInMs: -DAY_MS });
   const unsigned = /^no certificate of --ca has signed/;

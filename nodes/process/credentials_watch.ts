@@ -23,8 +23,6 @@ import { changesBetween, type Credentials, logReading, readCredentials } from ".
 const NOTICE_SHARE = 1 / 3;
 const NOTICE_MS_MAX = 30 * 86_400_000;
 const CHECK_AGAIN_MS = 1_000;
-const VERSION_1 = "is of X.509 version 1. Under Deno before 2.9.10, a false server can show a " +
-  "copy of it without having its key, and get the secret and the token";
 
 interface WatchedNode {
   readonly log: () => NodeLog;
@@ -102,8 +100,7 @@ export class CredentialsWatch {
     const warnings = certificateWarnings(this.certificates);
     for (const { code, text } of warnings.filter(({ text }) => !this.logged.includes(text))) {
       const isOutOfDate = code === "certificate-expired" || code === "certificate-not-yet-valid";
-      const event = code === "certificate-version-1" ? code : "certificate-date";
-      this.node.log()[isOutOfDate ? "error" : "warn"](text, { event });
+      this.node.log()[isOutOfDate ? "error" : "warn"](text, { event: "certificate-date" });
     }
     this.logged = warnings.map(({ text }) => text);
   }
@@ -117,12 +114,9 @@ export function certificateWarnings(
   const distinct = certificates.filter(({ fingerprint }, at) =>
     certificates.findIndex((other) => other.fingerprint === fingerprint) === at
   );
-  return distinct.flatMap((certificate): Warning[] => [
-    ...dateWarnings(certificate).map((each) => ({ ...each, file: paths?.[certificate.file] })),
-    ...certificate.isOwnVersion1
-      ? [{ code: "certificate-version-1", text: `${certificate.name} ${VERSION_1}` } as const]
-      : [],
-  ]);
+  return distinct.flatMap((certificate) =>
+    dateWarnings(certificate).map((each) => ({ ...each, file: paths?.[certificate.file] }))
+  );
 }
 
 function dateWarnings(certificate: CertificateInUse): Warning[] {

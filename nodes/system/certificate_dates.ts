@@ -31,7 +31,7 @@ export async function explainTlsError(
 }
 
 /** Returns OpenSSL's wording for a certificate that is not valid `"before"` or `"after"` a time. */
-export function outOfDateText(side: string, atMs: number): string {
+function outOfDateText(side: string, atMs: number): string {
   return side === "after"
     ? `certificate has expired (valid until ${dateText(atMs)})`
     : `certificate is not yet valid (valid from ${dateText(atMs)})`;

@@ -50,7 +50,6 @@ export const LOG_EVENTS = [
   "reloaded",
   "reload-failed",
   "certificate-date",
-  "certificate-version-1",
   "request",
   "record-unreadable",
   "record-repaired",

@@ -300,7 +300,7 @@ stories(
   }, merge("displaced", (it) => ({ kv: it.ownDisk }))],
 );
 
-const [ca, newCa] = [makeCertificate({ name: "ca" }), makeCertificate({ name: "new" })];
+const ca = makeCertificate({ name: "ca" });
 const issue = (options = {}) => {
   const { cert, key } = makeCertificate({ issuer: ca, host: "localhost", ...options });
   return { cert, key };
@@ -314,10 +314,9 @@ const renew = (it) => it.reload("n3", issue());
 
 stories(
   "certificates",
-  // A certificate of version 1 cannot name an IP address.
   "https://localhost",
   (it) => {
-    it.file("ca", ca.cert + newCa.cert);
+    it.file("ca", ca.cert);
     return it.startAll((id) => tlsFlags(it, id));
   },
   ["one ends soon", (it) => it.reload("n3", issue({ endsInMs: DAY_MS })), [
@@ -340,28 +339,6 @@ stories(
     /^Correct .* its certificate/,
     renew,
   ]],
-  [
-    "one is of version 1",
-    (it) => it.start("n3", tlsFlags(it, "n3", { name: "localhost", isVersion1: true })),
-    [
-      "certificate-version-1 n3",
-      /^Add a new CA .* all nodes certificates .* old CA out .* SIGHUP .* secret and the token/,
-      async (it) => {
-        const [secret, token] = ["a-secret-that-nobody-has-seen", "a-token-that-nobody-has-seen"];
-        const everywhere = async (texts) => {
-          for (const id of ALL) await it.reload(id, texts);
-        };
-        await everywhere({ ca: ca.cert + newCa.cert });
-        await everywhere(issue({ issuer: newCa }));
-        await everywhere({ ca: newCa.cert });
-        it.file("token", it.token = token);
-        it.file("secret", secret);
-        for (const lines of [[SECRET, secret], [secret, SECRET], [secret]]) {
-          await everywhere({ secret: lines.join("\n") });
-        }
-      },
-    ],
-  ],
 );
 
 /** Takes cold backups, reaps some deletes, and stops the nodes. Returns flags for the backups. */

@@ -81,8 +81,6 @@ const EXPLANATIONS: Readonly<Record<Code, string>> = {
   "dot-reused": "Some keys have two versions under one dot, because a machine was " +
     "[reverted with its memory](recovery.md#a-virtual-machine-was-reverted).",
   "certificate-expiring": "A member's [certificate](security.md#tls) will expire soon.",
-  "certificate-version-1": "A member's certificate is of X.509 version 1, so " +
-    "[a false server can use a copy of it](security.md#tls-holes-in-deno-296).",
   "reload-failed": "After SIGHUP, a member could not use its files of credentials, and has kept " +
     "the old credentials.",
   "unknown-variable":

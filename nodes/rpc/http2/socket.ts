@@ -1,7 +1,7 @@
 /** Opens a TCP connection, with or without TLS, and with Nagle's algorithm turned off. */
 import { explainTlsError } from "../../system/certificate_dates.ts";
 import { addressesOf, needsLookup, notFound } from "../../system/host_lookup.ts";
-import { isOfUnknownIssuer, requireTrusted, systemRoots, usualRoots } from "../../system/trust.ts";
+import { isOfUnknownIssuer, systemRoots, usualRoots } from "../../system/trust.ts";
 import { TLS_FAILED } from "../peer_caller.ts";
 import type { Steps } from "./steps.ts";
 
@@ -152,9 +152,7 @@ async function openTls(
     socket.on("error", reject).on("close", () => resolve())
   );
   closeOn(signal, () => socket.destroy());
-  const checked = new Promise((resolve) =>
-    socket.once("secureConnect", () => resolve(requireTrusted(socket, ca)))
-  );
+  const checked = new Promise((resolve) => socket.once("secureConnect", resolve));
   await Promise.race([checked, closed]).catch((error) => {
     socket.destroy();
     // System error codes, such as ECONNRESET or EAI_AGAIN, mean a network failure, not one of TLS.
