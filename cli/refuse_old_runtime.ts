@@ -3,8 +3,6 @@
  * newer one. Each command and task imports this module first, so that none of its other code runs
  * there.
  */
-import { basename } from "node:path";
-import process from "node:process";
 import { quoted } from "../lib/text/command.ts";
 import { oldRuntime } from "../nodes/system/runtimes.ts";
 
@@ -17,15 +15,15 @@ const TASKS: Readonly<Record<string, string>> = {
 
 /** Returns the arguments with which the runtime runs a program of the clone or of the package. */
 function argumentsFor(program: string): string[] {
-  if (process.versions.deno === undefined) return [program];
-  const name = basename(program, ".ts");
-  return name.startsWith("dynamo") ? ["run", "-A", program] : ["task", TASKS[name] ?? name];
+  if (!("Deno" in globalThis)) return [program];
+  const [, name = "dynamo"] = /(\w+)\.ts$/.exec(program) ?? [];
+  return name === "dynamo" ? ["run", "-A", program] : ["task", TASKS[name] ?? name];
 }
 
-const old = oldRuntime(process.versions);
+const old = oldRuntime();
 if (old !== null) {
-  const [, program = "", ...args] = process.argv;
+  const [, program = "", ...args] = globalThis.process.argv;
   const words = [...argumentsFor(program), ...args].map(quoted).join(" ");
   console.error(`error: ${old.reason} Upgrade it, or run:\n  ${old.npx} ${words}`);
-  process.exit(2);
+  globalThis.process.exit(2);
 }
