@@ -18,30 +18,6 @@ const TESTING = "cli/test_cluster/mod.ts";
 const EMPTY_META = /(?<=^var import_meta\d* = )\{\}/gm;
 const META = '{ url: require("node:url").pathToFileURL(__filename).href }';
 
-/**
- * Polyfills for the methods of `Map` and `Set` that the simulator uses and Node.js 20 lacks. They
- * shadow the globals only within the bundle, so the user's `Map` and `Set` stay as they are.
- */
-const NEWER_COLLECTIONS = `\
-const Map = globalThis.Map.groupBy ? globalThis.Map : class extends globalThis.Map {
-  static groupBy(items, keyOf) {
-    const groups = new Map();
-    let index = 0;
-    for (const item of items) {
-      const key = keyOf(item, index++);
-      if (groups.has(key)) groups.get(key).push(item);
-      else groups.set(key, [item]);
-    }
-    return groups;
-  }
-};
-const Set = globalThis.Set.prototype.union ? globalThis.Set : class extends globalThis.Set {
-  union(other) {
-    return new Set([...this, ...other.keys()]);
-  }
-};
-`;
-
 /** Declares `Symbol.asyncDispose` for a user whose TypeScript is set to a `lib` without it. */
 const ASYNC_DISPOSE =
   "declare global {\n  interface SymbolConstructor {\n    readonly asyncDispose: unique symbol;\n  }\n}\n";
@@ -56,8 +32,8 @@ export async function buildExports(outDir: string): Promise<void> {
     "client.mjs": await bundle(CLIENT, "esm"),
     ...await forNode("client.node", "nodes/client/mod.ts"),
     ...typesOf("client", await declarationsOf(CLIENT)),
-    "simulation.mjs": await bundle(SIMULATION, "esm", NEWER_COLLECTIONS),
-    ...await forNode("simulation.node", "nodes/client/simulation.ts", NEWER_COLLECTIONS),
+    "simulation.mjs": await bundle(SIMULATION, "esm"),
+    ...await forNode("simulation.node", "nodes/client/simulation.ts"),
     ...typesOf("simulation", await declarationsOf(SIMULATION, clientTypes)),
     ...await forNode("globals", "nodes/globals/mod.ts"),
     ...typesOf("globals", "export {};\n"),
@@ -71,13 +47,13 @@ export async function buildExports(outDir: string): Promise<void> {
 }
 
 /**
- * Bundles an export both as an ES module and as CommonJS, because by default neither Jest nor the
- * early releases of Node.js 20 can `require` an ES module.
+ * Bundles an export both as an ES module and as CommonJS, because by default Jest cannot `require`
+ * an ES module.
  */
-async function forNode(name: string, source: string, prelude = ""): Promise<Files> {
+async function forNode(name: string, source: string): Promise<Files> {
   return {
-    [`${name}.mjs`]: await bundle(ownPath(source), "esm", prelude),
-    [`${name}.cjs`]: await bundle(ownPath(source), "cjs", prelude),
+    [`${name}.mjs`]: await bundle(ownPath(source), "esm"),
+    [`${name}.cjs`]: await bundle(ownPath(source), "cjs"),
   };
 }
 
@@ -89,7 +65,7 @@ function typesOf(name: string, declarations: string): Files {
   return { [`${name}.d.cts`]: declarations, [`${name}.d.mts`]: `export * from "./${name}.cjs";\n` };
 }
 
-async function bundle(entry: string, format: "esm" | "cjs", prelude = ""): Promise<string> {
+async function bundle(entry: string, format: "esm" | "cjs"): Promise<string> {
   const { errors, outputFiles: [file] = [] } = await Deno.bundle({
     entrypoints: [entry],
     // The platform "deno" would add code that only Deno can run.
@@ -101,6 +77,6 @@ async function bundle(entry: string, format: "esm" | "cjs", prelude = ""): Promi
   if (errors.length > 0 || file === undefined) {
     throw new Error(`Cannot bundle ${entry}: ${errors.map(({ text }) => text).join("; ")}`);
   }
-  const text = PACKAGE_HEADER + prelude + file.text();
+  const text = PACKAGE_HEADER + file.text();
   return format === "esm" ? text : `"use strict";\n${text.replaceAll(EMPTY_META, META)}`;
 }

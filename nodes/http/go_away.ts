@@ -3,7 +3,6 @@
  * frame only from `shutdown`, and these connections must not be shut down early:
  *
  * - **HTTP/1.1.** Deno closes an idle connection at once, although a write may be on its way.
- * - **Any under Deno before 2.9.10**, which drops the answers of the running requests.
  * - **Those of peers**, and **any while a proxy stands at the node's own URL**. Such a proxy has no
  *   other node to go to. While it keeps a connection, it passes the node's definite refusals on.
  *   Without one, it answers with an error of its own, which leaves a write indeterminate.
@@ -17,14 +16,12 @@ interface ConnectionWatch {
   onStop(): boolean;
 }
 
-const GRACEFUL_FROM = "2.9.10";
-
 export class GoAwayRule {
   /** True once a peer's stream has shared a connection, which only a proxy does. */
   private isBehindProxy = false;
 
   /** `peerHeader` names a header that only the streams of peers have. */
-  constructor(private readonly peerHeader: string, private readonly denoVersion: string) {}
+  constructor(private readonly peerHeader: string) {}
 
   watch(): ConnectionWatch {
     let requests = 0;
@@ -32,9 +29,7 @@ export class GoAwayRule {
     let isHttp2 = false;
     /** The number of requests that had come before the stop; null until the stop. */
     let requestsAtStop: number | null = null;
-    const takesGoAway = (): boolean =>
-      isHttp2 && !hasPeer && !this.isBehindProxy &&
-      this.denoVersion.localeCompare(GRACEFUL_FROM, "en", { numeric: true }) >= 0;
+    const takesGoAway = (): boolean => isHttp2 && !hasPeer && !this.isBehindProxy;
     return {
       takesGoAway,
       onRequest: (headers) => {

@@ -10,14 +10,8 @@ function after(rule, ...requests) {
   return watch;
 }
 
-Deno.test("GOAWAY goes to the clients of HTTP/2, under a Deno that loses no answer by it", () => {
-  const versions = ["2.9.6", "2.9.10", "2.10.0", "3.0.0"];
-  const due = versions.map((version) => after(new GoAwayRule("peer", version), PLAIN).onStop());
-  deepEqual(due, [false, true, true, true]);
-});
-
 Deno.test("a connection gets GOAWAY only once it has shown that it speaks HTTP/2", () => {
-  const rule = new GoAwayRule("peer", "2.9.10");
+  const rule = new GoAwayRule("peer");
   const unused = after(rule);
   deepEqual([unused.onStop(), unused.onRequest(PLAIN)], [false, true]);
   const named = after(rule, WITH_HOST, WITH_HOST);
@@ -26,7 +20,7 @@ Deno.test("a connection gets GOAWAY only once it has shown that it speaks HTTP/2
 });
 
 Deno.test("a peer gets no GOAWAY, and nobody does if a proxy carries a peer's stream", () => {
-  const rule = new GoAwayRule("peer", "2.9.10");
+  const rule = new GoAwayRule("peer");
   deepEqual([after(rule, OF_PEER).onStop(), after(rule, PLAIN).onStop()], [false, true]);
   deepEqual([after(rule, OF_PEER, PLAIN).onStop(), after(rule, PLAIN).onStop()], [false, false]);
 });

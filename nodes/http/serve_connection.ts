@@ -30,7 +30,7 @@ export function connectionServer(fetch: Fetch, onError: OnError, peerHeader: str
   const internals: Internals | undefined = internal && Reflect.get(Deno, internal);
   const serveOn = internals?.serveHttpOnConnection;
   if (serveOn === undefined) return null;
-  const rule = new GoAwayRule(peerHeader, Deno.version.deno);
+  const rule = new GoAwayRule(peerHeader);
   return (connection) => {
     const watch = rule.watch();
     const server = serveOn(

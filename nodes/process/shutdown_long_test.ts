@@ -122,7 +122,6 @@ inDirectory.test("after SIGTERM a node is not ready, serves on, and finishes its
     node.child.kill("SIGINT");
     await untilNotListening(url);
     match(await upload.send("b"), /^HTTP\/1.1 200 .*connection: close/is);
-    // Under Deno 2.9.6, GOAWAY would lose this answer. `tests/package` has a later Deno.
     equal(await endUpload(), 200);
     equal((await node.child.status).code, 0);
   } finally {

@@ -21,8 +21,7 @@ function streaming(piece, headers) {
 /** Acts as the path says. At `/`, it answers with the request's headers. */
 function respond({ url, headers }, reply) {
   const [, route, detail] = url.split("/");
-  // With this header, Node.js 20 would take the end of the connection for the end of the body.
-  if (route !== "half") reply.setHeader("connection", "close");
+  reply.setHeader("connection", "close");
   if (route === "reset") reply.destroy();
   else if (route === "half") reply.write("half", () => reply.socket.end());
   else if (route === "redirect") reply.writeHead(Number(detail), { location: "/" }).end();

@@ -11,7 +11,6 @@ import { chainsBelow, getsRequest } from "../../nodes/rpc/testing/false_server.t
 import { makeCertificate } from "../../nodes/rpc/testing/make_certificate.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { launchBrowser } from "../support/browser.ts";
-import { PROJECT } from "../support/sources.ts";
 import { type Example, examplesOf, installExports, runIn, RUNTIMES } from "./user_project.ts";
 import { importsOfAllTypes, NARROWED_USES, RELEASED_USES } from "./client_types.ts";
 import {
@@ -285,18 +284,3 @@ function checksTypes(project: string, built: string): void {
   const lib = "es2022,dom,esnext.disposable";
   assert.deepEqual(errorsOf(disposing, { ...strict, module: "nodenext", lib }), []);
 }
-
-/** No test executes every line, so the compiler is used to find built-ins that Node.js 20 lacks. */
-Deno.test("exports: the only built-ins newer than Node.js 20 are those that the build adds", () => {
-  const entries = ["client", "own_code"].map((name) => join(PROJECT, "lib", name, "mod.ts"));
-  const errors = errorsOf(entries, {
-    target: "es2023",
-    module: "preserve",
-    lib: "es2023,es2024.string,dom",
-    allowImportingTsExtensions: "true",
-  });
-  const missing = errors.flatMap((error) =>
-    /: (?:Property|Cannot find name) '(\w+)'(?: does not exist|\.)/.exec(error)?.[1] ?? []
-  );
-  assert.deepEqual([...new Set(missing)].toSorted(), ["groupBy", "union"]);
-});

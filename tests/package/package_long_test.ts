@@ -84,8 +84,6 @@ function runsNode({ start }: Installed): Promise<void> {
     if (Deno.build.os !== "linux") return;
     const commandLine = await Deno.readTextFile(`/proc/${pid}/cmdline`);
     assert.ok(commandLine.split("\0").includes(NODE_V8_FLAGS));
-    // The Deno version matters: earlier ones trust a copied X.509 version 1 certificate, and stall
-    // on padded frames.
     assert.match(await textAt(`${url}/metrics`), /deno_version="2\.9\.11"/);
     await sendsGoAway(url, pid);
   });

@@ -118,7 +118,7 @@ export function routeComputations(): void {
   for (const creator of Object.keys(zlib).filter((name) => name.startsWith("create"))) {
     const name = creator.slice("create".length);
     wrap(Reflect.get(zlib, name)?.prototype, "_transform", COMPRESS);
-    // Wrap one-shot functions such as `gzip` too: from Node.js 26 on, they do not use a stream.
+    // Wrap one-shot functions such as `gzip` too: in Node.js, they do not use a stream.
     wrap(zlib, name.replace(/^./, (first) => first.toLowerCase()), routed(heldCallback));
   }
   wrap(dns, "lookup", lookup(heldCallback));

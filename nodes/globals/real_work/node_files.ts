@@ -3,13 +3,9 @@
  */
 import type { FileHandle } from "node:fs/promises";
 import { promisify } from "node:util";
-import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { fs } from "../builtins.ts";
-import { liveSandbox, wrap } from "../routing.ts";
-import { sandboxContext } from "../sandbox_context.ts";
 import {
   type CallStyle,
-  isRegular,
   isStream,
   withCallback,
   withIterator,
@@ -29,38 +25,7 @@ const HANDLE_METHODS =
 function wrapHandle(handle: FileHandle): FileHandle {
   for (const name of HANDLE_METHODS.split(" ")) wrapFileCall(handle, name, withPromise, true);
   for (const name of ["writeFile", "appendFile"]) wrapFileCall(handle, name, writingToHandle, true);
-  wrap(handle, "readableWebStream", {
-    apply(real, self, args) {
-      const sandbox = liveSandbox();
-      const stream = Reflect.apply(real, self, args) as ReadableStream;
-      return sandbox !== undefined && isRegular(handle) ? heldStream(sandbox, stream) : stream;
-    },
-  });
   return handle;
-}
-
-/**
- * Returns a web stream of a file whose reads hold virtual time. A byte stream already calls the
- * handle's wrapped `read`. The other kind, which Node.js 20 creates, is native and needs a wrapper.
- */
-function heldStream(sandbox: Sandbox, stream: ReadableStream): ReadableStream {
-  try {
-    stream.getReader({ mode: "byob" }).releaseLock();
-    return stream;
-  } catch {
-    const reader = stream.getReader();
-    return new ReadableStream({
-      async pull(held) {
-        const { done, value } = await sandbox.realWork.hold(
-          sandbox,
-          () => sandboxContext.run(undefined, () => reader.read()),
-        );
-        if (done) held.close();
-        else held.enqueue(value);
-      },
-      cancel: (reason) => reader.cancel(reason),
-    });
-  }
 }
 
 const writingToHandle: CallStyle = async (sandbox, call, [data, ...rest]) => {

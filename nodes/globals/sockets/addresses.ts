@@ -40,9 +40,7 @@ export function isPort(given: Address["port"]): boolean {
   return port === (port & 0xffff);
 }
 
-/**
- * True if the `blockList` of a server or socket contains the address. Node.js 20 has no such list.
- */
+/** True if the `blockList` of a server or socket contains the address. */
 export function isBlocked(by: object, address: string | undefined): boolean {
   const list: net.BlockList | undefined = Reflect.get(by, "blockList");
   return address !== undefined && !!list?.check(address, net.isIPv6(address) ? "ipv6" : "ipv4");

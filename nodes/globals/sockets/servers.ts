@@ -1,7 +1,7 @@
 /** Makes a server that listens inside a run use an in-memory port, not a port of the machine. */
 import http from "node:http";
 import net from "node:net";
-import { nextTick, versions } from "node:process";
+import { nextTick } from "node:process";
 import tls from "node:tls";
 import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { liveSandbox, type Real, wrap } from "../routing.ts";
@@ -50,10 +50,6 @@ interface Ports {
 const FREE_PORTS = { first: 61_000, count: 4_500, apart: 250 };
 const LEFT_OPEN_MAX = 16;
 const IS_DENO = "Deno" in globalThis;
-/**
- * True if `maxConnections: 0` refuses every connection. In Deno and Node.js 20 it means no limit.
- */
-const IS_ZERO_A_LIMIT = !IS_DENO && parseInt(versions.node) > 20;
 
 const portsByRun = new WeakMap<Sandbox, Ports>();
 const portsTaken = new WeakMap<Sandbox, number>();
@@ -191,7 +187,8 @@ export function accept(given: net.Server, owner: Sandbox, client: MemoryHandle):
 function admits(server: InnerServer, socket: net.Socket): boolean {
   const { localAddress, localPort, localFamily, remoteAddress, remotePort, remoteFamily } = socket;
   const max = server.maxConnections ?? Infinity;
-  const isFull = server._connections >= max && (max !== 0 || IS_ZERO_A_LIMIT);
+  // In Deno, 0 means no limit.
+  const isFull = server._connections >= max && !(IS_DENO && max === 0);
   if (isFull && !IS_DENO) {
     const ends = { localAddress, localPort, localFamily, remoteAddress, remotePort, remoteFamily };
     server.emit("drop", ends);
