@@ -56,9 +56,9 @@ async function run(word: string, args: readonly string[]): Promise<number> {
   const flags = runtimeFlagsOf(name);
   const program = programPath(COMMANDS[name].program);
   try {
+    const deno = IS_PACKAGE ? denoBinary() : process.execPath;
     return await runInForeground(
-      IS_PACKAGE ? denoBinary() : process.execPath,
-      ["run", "-A", ...CACHED_ONLY, ...flags, program, ...args],
+      [deno, "run", "-A", ...CACHED_ONLY, ...flags, program, ...args],
       // The package pins its Deno, so Deno need not look for a newer one.
       { ...process.env, DENO_NO_UPDATE_CHECK: "1" },
       { reloadsOnHangup: name === "node" },

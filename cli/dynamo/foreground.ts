@@ -1,7 +1,4 @@
-/**
- * Runs a child program as if it had replaced this process: with the same terminal, signals and exit
- * code. Node.js 20 has no `exec` that would really do so.
- */
+/** Runs a program in place of this process: with the same terminal, signals and exit code. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -9,13 +6,16 @@ import { constants } from "node:os";
 import process from "node:process";
 import { isatty } from "node:tty";
 
+const IS_WINDOWS = process.platform === "win32";
 const FORWARDED = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;
 const SHELL = "/bin/sh";
 /**
- * Arguments for a shell that runs a program with SIGHUP ignored. The signal stays ignored until the
- * program installs its own listener.
+ * A shell that runs a program with SIGHUP ignored. The signal stays ignored until the program
+ * installs its own listener.
  */
-const IGNORE_HANGUP = ["-c", 'trap "" HUP; exec "$@"', "dynamo"];
+const IGNORE_HANGUP = [SHELL, "-c", 'trap "" HUP; exec "$@"', "dynamo"] as const;
+
+type Command = readonly [program: string, ...args: string[]];
 
 interface ForegroundOptions {
   /**
@@ -26,52 +26,53 @@ interface ForegroundOptions {
 }
 
 /**
- * Forwards signals to the program, and resolves with its exit code. If a signal ends the program, the
- * same signal ends this process. Rejects if the program cannot be started.
+ * Replaces this process with the program. Where that is impossible, runs the program as a child,
+ * and resolves with its exit code. Rejects if the program cannot be started.
  */
 export async function runInForeground(
-  program: string,
-  args: readonly string[],
+  given: Command,
   env: NodeJS.ProcessEnv,
   { reloadsOnHangup }: ForegroundOptions,
 ): Promise<number> {
-  const isWindows = process.platform === "win32";
-  const hadTerminal = isatty(0);
+  // A closing terminal also sends SIGHUP, and the program must not outlive its terminal.
+  const ignoresHangup = reloadsOnHangup && !isatty(0) && !IS_WINDOWS && existsSync(SHELL);
+  const command: Command = ignoresHangup ? [...IGNORE_HANGUP, ...given] : given;
+  // Windows and Deno have no `execve`. As the first process of a container, Deno would crash on a
+  // signal that it does not listen for, because the kernel does not let such a signal end it.
+  if (IS_WINDOWS || process.execve === undefined || process.pid === 1) {
+    return await runAsChild(command, env, ignoresHangup);
+  }
+  // Node.js makes pipes non-blocking. The program would inherit that, and fail on a full pipe.
+  for (const stream of [process.stdin, process.stdout, process.stderr]) {
+    Reflect.get(stream, "_handle")?.setBlocking(true);
+  }
+  return process.execve(command[0], command, env);
+}
+
+async function runAsChild(
+  [program, ...args]: Command,
+  env: NodeJS.ProcessEnv,
+  ignoresHangup: boolean,
+): Promise<number> {
   let child: ChildProcess;
   let isAskedToEnd = false;
   const forward = (name: NodeJS.Signals) => {
-    const isReload = reloadsOnHangup && name === "SIGHUP";
-    // A closing terminal also sends SIGHUP. That one is forwarded as SIGINT, as the program must
-    // not outlive its terminal.
-    const sent = isReload && hadTerminal && !isatty(0) ? "SIGINT" : name;
-    isAskedToEnd ||= sent !== "SIGHUP";
-    signalTo(child, sent);
+    isAskedToEnd ||= name !== "SIGHUP";
+    signalTo(child, name);
   };
   // On Windows nothing is forwarded. The child gets Ctrl-C by itself, and `kill` would end it
   // without its cleanup.
-  if (isWindows) process.on("SIGINT", () => {});
+  if (IS_WINDOWS) process.on("SIGINT", () => {});
   else for (const name of FORWARDED) process.on(name, () => forward(name));
   let code: number, signal: NodeJS.Signals | null;
   do {
-    child = reloadsOnHangup && !isWindows && existsSync(SHELL)
-      ? spawn(SHELL, [...IGNORE_HANGUP, program, ...args], { env, stdio: "inherit" })
-      : spawn(program, args, { env, stdio: "inherit" });
-    // Windows needs no watcher: there, Node.js puts its children in a job object that ends with the
-    // parent.
-    const stopWatching = isWindows || child.pid === undefined
-      ? null
-      : endWithThisProcess(child.pid);
+    child = spawn(program, args, { env, stdio: "inherit" });
     [code, signal] = await once(child, "exit");
-    await stopWatching?.();
     // A SIGHUP can kill the shell before the shell has begun to ignore it. The program has done
     // nothing by then, so it is simply started again.
-  } while (reloadsOnHangup && signal === "SIGHUP" && !isAskedToEnd);
-  if (signal === null) return code;
-  process.removeAllListeners(signal);
-  process.kill(process.pid, signal);
-  // This line is reached if Node.js ignores the signal, as it does SIGPIPE. The exit code is the
-  // one that a shell reports for that signal.
-  return 128 + constants.signals[signal];
+  } while (ignoresHangup && signal === "SIGHUP" && !isAskedToEnd);
+  // For a signal, the exit code is the one that a shell reports.
+  return signal === null ? code : 128 + constants.signals[signal];
 }
 
 /**
@@ -84,22 +85,4 @@ function signalTo({ pid, exitCode, signalCode }: ChildProcess, signal: NodeJS.Si
   } catch {
     // The signal failed because the child has just ended.
   }
-}
-
-/**
- * Makes sure that the child ends even if this process gets SIGKILL, which cannot be forwarded. A
- * watcher shell reads a pipe from this process, and sends SIGTERM to the child if the pipe closes
- * without a line. Returns a function that sends that line, and so dismisses the watcher.
- */
-function endWithThisProcess(pid: number): () => Promise<unknown> {
-  const script = `trap "" HUP INT QUIT TERM USR2; read -r _ || kill -TERM ${pid}`;
-  const shell = spawn(SHELL, ["-c", script], { stdio: ["pipe", "ignore", "ignore"] });
-  // A failure to start the watcher is ignored, so that the command also works on a system without a
-  // shell.
-  const ended = once(shell, "exit").catch(() => {});
-  shell.stdin.on("error", () => {});
-  return () => {
-    shell.stdin.end("\n");
-    return ended;
-  };
 }

@@ -28,7 +28,7 @@ Deno.test("deploy: systemd-analyze accepts the unit, and no broken copy", () =>
     const unit = deployFile("systemd/dynamo.service");
     // The output is checked too, because systemd-analyze exits with 0 even for an unknown key.
     assert.deepEqual(await verify(unit), { success: true, output: "" });
-    assert.match((await verify(broken(unit, "KillMode", "KilMode"))).output, /KilMode/);
+    assert.match((await verify(broken(unit, "UMask", "UMasc"))).output, /UMasc/);
     assert.match((await verify(broken(unit, "=on-failure", "=often"))).output, /often/);
     const forced = "RestartForceExitStatus=SIGHUP";
     assert.match((await verify(broken(unit, forced, `${forced}P`))).output, /SIGHUPP/);

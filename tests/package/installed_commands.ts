@@ -3,10 +3,11 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { VERSION } from "../../nodes/system/version.ts";
 import { untilRunning } from "../dashboard/dashboard_process.ts";
+import { whyNoHosts } from "../network/hosts.ts";
 import { isAlive } from "../support/live_cluster.ts";
-import type { Task } from "../support/new_machine.ts";
+import { runTask, type Task } from "../support/new_machine.ts";
 import { until } from "../support/until.ts";
-import { fingerprintOf, type Installed } from "./installed_package.ts";
+import { fingerprintOf, type Installed, outputOf } from "./installed_package.ts";
 
 export const SCRIPT_WARNING = /warn.*script/i;
 
@@ -58,15 +59,13 @@ export async function writesReport({ cwd, dynamo }: Installed): Promise<void> {
   assert.match(report, /dynamo experiment run sibling-explosion/);
 }
 
-/**
- * Checks that `dynamo` forwards signals. They are sent to the command alone, not to its process
- * group.
- */
+/** Checks that signals arrive. They are sent to the command alone, not to its process group. */
 async function passesSignalsOn({ start }: Installed): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGKILL"] as const) {
     const flags = ["--nodes", "1", "--n", "1", "--r", "1", "--w", "1", "--port", "0", "--json"];
     await whileRunning(start("cluster", ...flags), async (task) => {
       const { pid, nodes: [node] } = JSON.parse((await task.untilOutput(/^\{.*\}$/m))[0]);
+      assert.equal(pid, task.pid, "the program has replaced the command");
       Deno.kill(task.pid, "SIGUSR2");
       await until("the launcher answers", () => task.stderr().includes("all nodes are running"));
       Deno.kill(task.pid, signal);
@@ -74,6 +73,34 @@ async function passesSignalsOn({ start }: Installed): Promise<void> {
       await until("all have ended", async () => !await isAlive(pid) && !await isAlive(node.pid));
     });
   }
+}
+
+/** The value is larger than a pipe, whose reader starts late. */
+async function waitsForReader({ cwd, files }: Installed, node: string): Promise<void> {
+  await textAt(`${node}/kv/large`, { method: "PUT", body: "x".repeat(200_000) });
+  const line = '"$0" kv get large --url "$1" | (sleep 2; wc -c)';
+  const bytes = await outputOf(cwd, "sh", "-c", line, join(files, "dist", "dynamo.js"), node);
+  assert.equal(Number(bytes), 200_000);
+}
+
+/** Sends SIGHUP all the time from the moment that Deno has replaced the command. */
+function startsUnderReloads({ start }: Installed): Promise<void> {
+  return whileRunning(start("node", "--id", "solo", "--port", "0"), async (task) => {
+    await until("Deno runs", () => Deno.readLinkSync(`/proc/${task.pid}/exe`).endsWith("/deno"));
+    const reloads = setInterval(() => Deno.kill(task.pid, "SIGHUP"), 2);
+    await task.untilOutput(/"ready":true/).finally(() => clearInterval(reloads));
+  });
+}
+
+/** Runs the command as the first process of a container. SIGTERM must end it without a crash. */
+function endsAsFirstProcess({ cwd, files }: Installed): Promise<void> {
+  const childOf = (pid: number) => +Deno.readTextFileSync(`/proc/${pid}/task/${pid}/children`);
+  const args = ["-rpf", join(files, "dist", "dynamo.js"), "simulate", "--ops", "1000000"];
+  return whileRunning(runTask("unshare", { args, cwd, env: {} }), async (task) => {
+    await until("Deno runs as a child", () => childOf(task.pid) && childOf(childOf(task.pid)));
+    Deno.kill(childOf(task.pid), "SIGTERM");
+    assert.equal((await task.ended).code, 143, task.stderr());
+  });
 }
 
 /** Runs the test steps for a globally installed `dynamo`. */
@@ -84,10 +111,21 @@ export async function testsCommand(t: Deno.TestContext, user: Installed): Promis
     assert.equal(await user.dynamo("--version"), `${VERSION}\n`);
     await withDashboard(user, async (node) => {
       assert.match(await user.dynamo("load", node, "--keys=5", "--operations=50"), /get \.+:/);
+      await waitsForReader(user, node);
     });
     await writesReport(user);
   });
   await t.step("signals arrive, and no process is left", () => passesSignalsOn(user));
+  await t.step({
+    name: "a reload does not end a node that is starting",
+    ignore: Deno.build.os !== "linux",
+    fn: () => startsUnderReloads(user),
+  });
+  await t.step({
+    name: "SIGTERM ends the first process of a container",
+    ignore: await whyNoHosts() !== null,
+    fn: () => endsAsFirstProcess(user),
+  });
   await t.step("the package is unchanged, and has the licences of its libraries", async () => {
     assert.equal(fingerprintOf(user.files), before);
     const text = await Deno.readTextFile(join(user.files, "dist", "THIRD_PARTY_LICENSES.txt"));
