@@ -163,7 +163,7 @@ async function runLanes(suite: string, files: readonly string[]): Promise<number
 
 /**
  * Runs one `deno test` with the given arguments. It ignores the files in `otherSuites` unless an
- * argument names them. If several folders are given, Deno 2.9.6 ignores files only in the first.
+ * argument names them. If several folders are given, Deno 2.9 ignores files only in the first.
  */
 async function runGiven(given: readonly string[], otherSuites: readonly string[]): Promise<number> {
   // Without a path, `test.include` in deno.json would limit the run to the core.

@@ -218,7 +218,7 @@ export const MAY_RESEND = !IS_DENO &&
 /**
  * Returns the body of a write in a form that `fetch` sends only once.
  *
- * If a reused connection breaks during a request, the `fetch` of Deno 2.9.6 sends the whole request
+ * If a reused connection breaks during a request, the `fetch` of Deno 2.9 sends the whole request
  * again on a new connection, and reports only the second attempt. The write could then be made
  * twice, or be reported as refused although it was made. A stream cannot be sent again, so Deno
  * gets a stream. Browsers do not accept streams over HTTP/1.1: see {@link MAY_RESEND}.

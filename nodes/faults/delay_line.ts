@@ -1,7 +1,7 @@
 /**
  * Delays messages or disk accesses by the time that an injected fault asks for.
  *
- * `setTimeout` is too coarse for this. It counts whole milliseconds, and on Deno 2.9.6 it fires
+ * `setTimeout` is too coarse for this. It counts whole milliseconds, and on Deno 2.9 it fires
  * over 1 ms late, which is as long as a whole write on a fast disk. Instead, a worker sleeps on a
  * futex and wakes this thread when something is due. That is only 0.2 ms late, and needs no busy
  * waiting. The first delay starts the worker, so a node without injected latency has none.

@@ -1,6 +1,6 @@
 /**
  * Loads a module when it is first needed, but only while the process has file descriptors to spare.
- * If an import runs out of them, Deno 2.9.6 caches the failure for ever, or even panics.
+ * If an import runs out of them, Deno 2.9 caches the failure for ever, or even panics.
  */
 import { ProblemError } from "./problems.ts";
 

@@ -4,7 +4,7 @@
  * server listens on a free port of the loopback interface.
  *
  * `Deno.serve` supports TLS itself, but never sets TCP_NODELAY on such connections. An answer over
- * 4 KB then takes 44 ms; through this proxy it takes 0.4 to 0.8 ms (measured on Deno 2.9.6).
+ * 4 KB then takes 44 ms; through this proxy it takes 0.4 to 0.8 ms (measured on Deno 2.9).
  */
 import { Buffer } from "node:buffer";
 import { connect, type NetConnectOpts, type Socket } from "node:net";

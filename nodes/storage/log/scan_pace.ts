@@ -2,7 +2,7 @@
  * Paces scans, so that a node serves requests between their pages. A page from memory is ready at
  * once, and the core then asks for the next page, so an unpaced scan would starve the sockets.
  *
- * `setImmediate` is not enough: in a chain of such calls, Deno 2.9.6 reads its sockets only about
+ * `setImmediate` is not enough: in a chain of such calls, Deno 2.9 reads its sockets only about
  * every 60th time. A timer lets it read them, but takes over a millisecond. So scans wait for a
  * timer only after they have done some work.
  */
