@@ -12,14 +12,22 @@ interface Manifest {
 
 const LICENCE_FILE = /^(licen[cs]e|copying|notice)/i;
 
-/** Returns one text with the licence of each npm package that contains one of these files. */
+/**
+ * Returns one text with the licence of each npm package that contains one of these files. Packages
+ * with the same licence text share a section.
+ */
 export async function licencesOf(files: readonly string[]): Promise<string> {
-  const sections = new Set<string>();
+  const packagesByText = new Map<string, Set<string>>();
   for (const folder of new Set(files.map(dirname))) {
     const { root, manifest } = await packageAround(folder);
-    if (manifest.name !== packageJson.name) sections.add(await sectionOf(root, manifest));
+    const { name, version, license = "see below" } = manifest;
+    if (name === packageJson.name) continue;
+    packagesByText.getOrInsert(await textOf(root, manifest), new Set())
+      .add(`${name} ${version} (${license})`);
   }
-  return ["The files in this folder contain the following software.", ...[...sections].sort()]
+  const sections = [...packagesByText]
+    .map(([text, packages]) => `${[...packages].sort().join("\n")}\n\n${text}`);
+  return ["The files in this folder contain the following software.", ...sections.sort()]
     .join(`\n\n${"-".repeat(80)}\n`) + "\n";
 }
 
@@ -41,11 +49,9 @@ async function licenceFilesIn(folder: string): Promise<string[]> {
     .map(({ name }) => join(folder, name)).sort();
 }
 
-async function sectionOf(root: string, manifest: Manifest): Promise<string> {
-  const { name, version, license = "see below", author } = manifest;
+async function textOf(root: string, { author }: Manifest): Promise<string> {
   const files = await licenceFilesIn(root);
   const texts = await Promise.all(files.map((file) => Deno.readTextFile(file)));
   const by = typeof author === "object" ? author.name : author ?? "its authors";
-  const text = texts.length > 0 ? texts.join("\n").trim() : `By ${by}. It has no licence file.`;
-  return `${name} ${version} (${license})\n\n${text}`;
+  return texts.length > 0 ? texts.join("\n").trim() : `By ${by}. It has no licence file.`;
 }
