@@ -18,13 +18,8 @@ import {
   readArguments,
   textOf,
 } from "./addresses.ts";
-import {
-  handleOf,
-  type InnerSocket,
-  MemoryHandle,
-  type Route,
-  systemError,
-} from "./memory_handle.ts";
+import type { InnerSocket } from "./connection.ts";
+import { handleOf, MemoryHandle, type Route, systemError } from "./memory_handle.ts";
 import { acceptAtNode } from "./node_server.ts";
 import { warnOfSocket } from "./options.ts";
 import { callingSandbox } from "../real_work/races.ts";

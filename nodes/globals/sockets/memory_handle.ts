@@ -4,22 +4,9 @@
  * methods from `readStart` to `close` are the interface that the socket expects of a handle.
  */
 import { Buffer } from "node:buffer";
-import type { AddressInfo, Socket } from "node:net";
-import { nextTick } from "node:process";
-import type { Wait } from "../../../lib/own_code/live_run.ts";
+import type { AddressInfo } from "node:net";
 import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
-import { promises } from "../builtins.ts";
-import { type Scope, scopeIn } from "../routing.ts";
-import { sandboxContext } from "../sandbox_context.ts";
-
-/** A `net.Socket` with the undocumented fields that both Node.js and Deno have. */
-export interface InnerSocket extends Socket {
-  _handle: unknown;
-  _server?: { _connections: number } | null;
-  connecting: boolean;
-  timeout?: number;
-  parser?: { incoming?: { complete: boolean } | null; remove?(): void; close(): void } | null;
-}
+import { Connection, type InnerSocket } from "./connection.ts";
 
 export interface Route {
   /** The address of this end. For a Unix socket, both `local` and `remote` are empty. */
@@ -52,13 +39,11 @@ export function handleOf(socket: unknown): MemoryHandle | undefined {
   return handle instanceof MemoryHandle ? handle : undefined;
 }
 
-export class MemoryHandle {
+export class MemoryHandle extends Connection {
   reading = false;
   bytesRead = 0;
   bytesWritten = 0;
   tap: Tap = {};
-  /** Disposes of the socket after the sandbox that owns it has ended. */
-  onAbandoned: (socket: InnerSocket) => void = discard;
   readonly #socket: InnerSocket;
   /**
    * The socket that the client holds. It differs from `#socket` if a mocking library has lent this
@@ -67,20 +52,13 @@ export class MemoryHandle {
   #front: InnerSocket;
   readonly #route: Route;
   #peer: MemoryHandle | undefined;
-  #owner!: Sandbox;
-  #scope!: Scope;
-  #disown: (() => void) | undefined;
-  #idleTimer: Wait | undefined;
   #unreadBytes = 0;
   #blockedWrite: (() => void) | undefined;
-  /**
-   * The callback that makes the socket emit "close". It is set once the socket has called `close`.
-   */
-  #onClosed: (() => void) | undefined;
   #isShutDown = false;
   #isClosed = false;
 
   constructor(socket: InnerSocket, owner: Sandbox, route: Route) {
+    super();
     this.#socket = socket;
     this.#front = socket;
     this.#route = route;
@@ -88,24 +66,10 @@ export class MemoryHandle {
     this.setOwner(owner);
   }
 
-  get owner(): Sandbox {
-    return this.#owner;
-  }
-
-  setOwner(owner: Sandbox): void {
-    this.#owner = owner;
-    this.#scope = scopeIn(owner);
-    this.#disown?.();
-    // Abandon the socket in a microtask, because the crash may come inside one of its own calls.
-    this.#disown = owner.onEnd(() => {
-      Promise.resolve().then(() => this.#abandon());
-    });
-  }
-
   /** Detaches this handle from a socket that has not connected yet, so it can connect for real. */
   release(): void {
-    this.#idleTimer?.cancel();
-    this.#disown?.();
+    this.stopIdleTimer();
+    this.disown();
     this.#socket._handle = null;
     this.#socket.setTimeout(this.#socket.timeout ?? 0);
   }
@@ -120,27 +84,22 @@ export class MemoryHandle {
 
   /** Runs the callback after this connection's one-way latency. */
   afterLatency(callback: () => void): void {
-    const { main } = this.#owner;
+    const { main } = this.owner;
     if (!main.isOver) main.after(this.#route.latencyMs ?? 0, callback);
   }
 
   /** Runs the callback in the owner's sandbox once that can run, unless the socket has closed. */
   notify(callback: () => void): void {
-    this.#owner.deliver(() => {
-      if (!this.#isClosed) this.#scope(callback);
+    this.owner.deliver(() => {
+      if (!this.#isClosed) this.scope(callback);
     });
   }
 
   /** Restarts the socket's idle timeout, in virtual time. */
   touch(front: InnerSocket = this.#front): void {
     this.#front = front;
-    this.#idleTimer?.cancel();
-    if (!front.timeout || this.#isClosed || this.#owner.hasEnded) return;
-    this.#idleTimer = this.#owner.after(
-      front.timeout,
-      () => this.#scope(() => front.emit("timeout")),
-    );
-    this.#idleTimer.keepAlive(false);
+    this.stopIdleTimer();
+    if (!this.#isClosed) this.startIdleTimer(front);
   }
 
   write(chunks: readonly Uint8Array[], done: () => void): void {
@@ -154,7 +113,7 @@ export class MemoryHandle {
     });
     peer.#unreadBytes += bytes.length;
     if (peer.#unreadBytes > WINDOW_BYTES) this.#blockedWrite = done;
-    else if (!this.#owner.hasEnded) done();
+    else if (!this.owner.hasEnded) done();
   }
 
   /** Destroys the socket at the other end with `error`, after the connection's latency. */
@@ -193,28 +152,21 @@ export class MemoryHandle {
   }
 
   shutdown(): number {
-    this.#owner.deliver(() => this.#sendEnd());
+    this.owner.deliver(() => this.#sendEnd());
     return DONE;
   }
 
   close(closed: () => void = () => {}): void {
     this.#isClosed = true;
     this.tap.onClosed?.();
-    this.#idleTimer?.cancel();
-    const owner = this.#owner;
-    this.#onClosed = closed;
-    if (owner.hasEnded) return;
-    this.shutdown();
-    // Emit "close" in a later turn, so that the socket's "error" event comes first.
-    owner.after(0, () => {
-      this.#disown?.();
-      this.#scope(closed);
-    });
+    this.stopIdleTimer();
+    if (!this.owner.hasEnded) this.shutdown();
+    this.finishClosing(closed);
   }
 
   #pass(isOutgoing: boolean, callback: () => void): void {
-    if (this.#route.latencyMs === null) this.#owner.deliver(callback);
-    else this.#owner.deliverMessage({ isOutgoing, isWrite: isOutgoing }, callback);
+    if (this.#route.latencyMs === null) this.owner.deliver(callback);
+    else this.owner.deliverMessage({ isOutgoing, isWrite: isOutgoing }, callback);
   }
 
   #receive(bytes: Buffer): void {
@@ -224,7 +176,7 @@ export class MemoryHandle {
       this.bytesRead += bytes.length;
       this.tap.onReceived?.(bytes);
       this.touch();
-      this.#scope(() => {
+      this.scope(() => {
         this.reading = this.#socket.push(bytes);
       });
       if (this.reading) this.readStart();
@@ -246,33 +198,9 @@ export class MemoryHandle {
   }
 
   /** Closes the connection of a process that has died, as the operating system would. */
-  #abandon(): void {
-    if (!this.#owner.hasEnded) return;
+  protected override abandon(): void {
     this.#isClosed = true;
     this.#sendEnd();
-    // Run this in the ended sandbox, so that nothing which a pool starts in response can run.
-    this.#scope(() => {
-      for (const socket of new Set([this.#front, this.#socket])) this.onAbandoned(socket);
-      nextTick(() => this.#onClosed?.());
-    });
+    this.disposeOf(new Set([this.#front, this.#socket]));
   }
-}
-
-/**
- * Destroys a socket without notifying its listeners. Only the pool of its `http.Agent` is told,
- * because the agent outlives the process.
- */
-function discard(socket: InnerSocket): void {
-  const { emit, _server: server } = socket;
-  socket.emit = () => false;
-  if (server && !socket.destroyed) server._connections--;
-  socket._server = null;
-  socket.destroy();
-  Reflect.apply(emit, socket, ["agentRemove"]);
-  // Close the HTTP parser by hand. It is never garbage-collected, and would retain the whole run.
-  sandboxContext.run(undefined, () => promises.scheduler.yield()).then(() => {
-    socket.parser?.remove?.();
-    socket.parser?.close();
-    socket.parser = null;
-  });
 }

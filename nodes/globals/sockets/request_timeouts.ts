@@ -7,7 +7,8 @@ import { US_PER_MS } from "../../../lib/faults/link_rules.ts";
 import type { Wait } from "../../../lib/own_code/live_run.ts";
 import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { wrap } from "../routing.ts";
-import { handleOf, type InnerSocket } from "./memory_handle.ts";
+import type { InnerSocket } from "./connection.ts";
+import { handleOf } from "./memory_handle.ts";
 
 const CHECK_INTERVAL_MS = 30_000;
 

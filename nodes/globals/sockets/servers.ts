@@ -14,7 +14,8 @@ import {
   readArguments,
   textOf,
 } from "./addresses.ts";
-import { type InnerSocket, type MemoryHandle, systemError } from "./memory_handle.ts";
+import type { InnerSocket } from "./connection.ts";
+import { type MemoryHandle, systemError } from "./memory_handle.ts";
 import { warnOfOptions } from "./options.ts";
 import { isDead, noteRealServer } from "./real_servers.ts";
 import { callingSandbox } from "../real_work/races.ts";

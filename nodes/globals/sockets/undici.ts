@@ -10,7 +10,8 @@ import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { holdForCompilers } from "../real_work/computations.ts";
 import { type Real, scopeIn, wrap } from "../routing.ts";
 import { sandboxContext } from "../sandbox_context.ts";
-import { handleOf, type InnerSocket, type MemoryHandle, systemError } from "./memory_handle.ts";
+import type { InnerSocket } from "./connection.ts";
+import { handleOf, type MemoryHandle, systemError } from "./memory_handle.ts";
 
 interface Message {
   readonly request: { aborted: boolean };
