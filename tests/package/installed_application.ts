@@ -9,11 +9,10 @@ import { EXAMPLES_NEED } from "./installed_testing.ts";
 import { examplesOf } from "./user_project.ts";
 
 const LIBRARIES = [
-  "fastify@5.12.10",
+  "fastify@5.12.13",
   "got@16.4.0",
-  // msw 3 and nock 15 fail `mocks.test.mjs`: they intercept sockets, which a run replaces too.
-  "msw@2.15.0",
-  "nock@14.0.17",
+  "msw@3.0.13",
+  "nock@15.0.7",
   "node-fetch@3.3.2",
   "undici@8.14.1",
   "node-cron@4.7.0",

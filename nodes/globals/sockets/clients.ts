@@ -20,6 +20,7 @@ import {
 } from "./addresses.ts";
 import type { InnerSocket } from "./connection.ts";
 import { handleOf, MemoryHandle, type Route, systemError } from "./memory_handle.ts";
+import { isMocked, mockOf, MockSocket } from "./mock_socket.ts";
 import { acceptAtNode } from "./node_server.ts";
 import { warnOfSocket } from "./options.ts";
 import { callingSandbox } from "../real_work/races.ts";
@@ -123,7 +124,7 @@ function connected(socket: InnerSocket): void {
   socket.emit("ready");
 }
 
-/** True if a mocking library intercepts all connections, as nock does from version 15 on. */
+/** True if a mocking library intercepts all connections, as msw and nock do. */
 export function areSocketsMocked(): boolean {
   return !isWrapper(net.Socket.prototype.connect);
 }
@@ -133,9 +134,12 @@ const CONNECT: ProxyHandler<Real> = {
     const [address, callback] = readArguments(args);
     const sandbox = callingSandbox();
     realAddresses.set(socket, textOf(address));
-    // nock takes over this socket's writes, and opens another socket for requests it lets through.
-    const isMock = Object.hasOwn(socket, "_writeGeneric");
-    if (sandbox === undefined || isMock) return Reflect.apply(real, socket, args);
+    if (sandbox === undefined) return Reflect.apply(real, socket, args);
+    if (isMocked(socket)) {
+      Reflect.apply(real, socket, args);
+      noteConnection(new MockSocket(socket, sandbox));
+      return socket;
+    }
     const connectForReal = (): unknown => {
       const refusal = confined.getStore() ?? refusalOf(textOf(address));
       if (refusal === null) return Reflect.apply(real, socket, [address]);
@@ -165,7 +169,7 @@ const WRITE: ProxyHandler<Real> = {
     }
     const chunks: Chunk[] = isMany ? data : [{ chunk: data, encoding }];
     Object.assign(socket, { _pendingData: null });
-    handle.touch(socket);
+    (mockOf(socket) ?? handle).touch(socket);
     handle.write(
       chunks.map(({ chunk, encoding }) =>
         typeof chunk === "string" ? Buffer.from(chunk, encoding) : chunk
@@ -185,11 +189,11 @@ function realAddressOf(socket: InnerSocket): string | undefined {
 const SET_TIMEOUT: ProxyHandler<Real> = {
   apply(real, socket: InnerSocket, [ms, callback]) {
     Reflect.apply(real, socket, [ms, callback]);
-    const handle = handleOf(socket);
-    if (handle === undefined) return socket;
+    const connection = mockOf(socket) ?? handleOf(socket);
+    if (connection === undefined) return socket;
     Reflect.apply(real, socket, [0]);
     socket.timeout = ms;
-    handle.touch(socket);
+    connection.touch(socket);
     return socket;
   },
 };
@@ -219,7 +223,8 @@ const START_TLS: ProxyHandler<Real> = {
 const ADD_REQUEST: ProxyHandler<Real> = {
   apply(real, agent, [request, options, ...rest]) {
     const sandbox = callingSandbox();
-    if (sandbox !== undefined && isInRun(sandbox, { ...options, path: options.socketPath })) {
+    const address = { ...options, path: options.socketPath };
+    if (sandbox !== undefined && (areSocketsMocked() || isInRun(sandbox, address))) {
       if (!pools.has(sandbox)) pools.set(sandbox, ++poolCount);
       const pool = `:pool ${pools.get(sandbox)}:`;
       options = { ...options, [POOL]: pool };

@@ -26,8 +26,8 @@ export abstract class Connection {
   #scope!: Scope;
   #disown: (() => void) | undefined;
   #idleTimer: Wait | undefined;
-  /** The callback that makes the socket emit "close". It is set once the socket is closing. */
-  #onClosed: (() => void) | undefined;
+  /** The callbacks that make closing sockets emit "close". A lent handle has two sockets. */
+  readonly #onClosed: (() => void)[] = [];
 
   get owner(): Sandbox {
     return this.#owner;
@@ -68,7 +68,7 @@ export abstract class Connection {
 
   /** Lets the socket emit "close" in a later turn, so that its "error" event comes first. */
   protected finishClosing(closed: () => void): void {
-    this.#onClosed = closed;
+    this.#onClosed.push(closed);
     if (this.#owner.hasEnded) return;
     this.#owner.after(0, () => {
       this.disown();
@@ -80,7 +80,7 @@ export abstract class Connection {
     // Run this in the ended sandbox, so that nothing which a pool starts in response can run.
     this.#scope(() => {
       for (const socket of sockets) this.onAbandoned(socket);
-      nextTick(() => this.#onClosed?.());
+      nextTick(() => this.#onClosed.forEach((closed) => closed()));
     });
   }
 }

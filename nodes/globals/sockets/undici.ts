@@ -10,8 +10,9 @@ import type { Sandbox } from "../../../lib/own_code/sandbox.ts";
 import { holdForCompilers } from "../real_work/computations.ts";
 import { type Real, scopeIn, wrap } from "../routing.ts";
 import { sandboxContext } from "../sandbox_context.ts";
-import type { InnerSocket } from "./connection.ts";
-import { handleOf, type MemoryHandle, systemError } from "./memory_handle.ts";
+import type { Connection, InnerSocket } from "./connection.ts";
+import { handleOf, systemError } from "./memory_handle.ts";
+import { mockOf } from "./mock_socket.ts";
 
 interface Message {
   readonly request: { aborted: boolean };
@@ -21,6 +22,7 @@ interface Message {
 const TICK = { name: "onTick", ms: 499 };
 /** The methods by which undici fails a request. The second name is used from version 8 on. */
 const ERROR_HANDLERS = ["onError", "onResponseError"];
+const TWO_RUNS = "Two runs use undici at once, which has one pool and one timer: run them in turn";
 
 const owners = new WeakMap<object, Sandbox>();
 /** The shared timer of each loaded copy of undici. Node.js bundles a copy of its own. */
@@ -72,19 +74,19 @@ function drive(main: Sandbox): void {
  * Marks a connection as part of undici's pool, which must be told when the connection's owner dies.
  * On the error code `UND_ERR_SOCKET`, undici sends its waiting requests on a new connection.
  */
-function pooled(handle: MemoryHandle): void {
-  handle.onAbandoned = (socket) =>
+function pooled(connection: Connection): void {
+  connection.onAbandoned = (socket) =>
     socket.destroy(systemError("read", socket.connecting ? "ECONNRESET" : "UND_ERR_SOCKET"));
-  drive(handle.owner.main);
+  drive(connection.owner.main);
 }
 
-/** Is called for each new in-memory connection, and adopts those that undici is opening. */
-export function noteConnection(handle: MemoryHandle): void {
+/** Is called for each new connection of a run, and adopts those that undici is opening. */
+export function noteConnection(connection: Connection): void {
   if (!isConnecting) return;
   isConnecting = false;
-  pooled(handle);
+  pooled(connection);
   // undici is replacing a dead process's connection, perhaps for the request of a live process.
-  if (handle.owner.hasEnded) handle.setOwner(handle.owner.main);
+  if (connection.owner.hasEnded) connection.setOwner(connection.owner.main);
 }
 
 /**
@@ -112,13 +114,13 @@ function onRequest({ request }: Message): void {
 
 function onSend({ request, socket }: Message): void {
   const owner = owners.get(request);
-  const handle = handleOf(socket);
-  if (owner === undefined || handle === undefined) return;
-  pooled(handle);
-  if (owner.main === handle.owner.main && owner.main === driver) return handle.setOwner(owner);
-  owner.fail(
-    new Error("Two runs use undici at once, which has one pool and one timer: run them in turn"),
-  );
+  // A mocked socket that lets requests through has both.
+  for (const connection of [mockOf(socket), handleOf(socket)]) {
+    if (owner === undefined || connection === undefined) continue;
+    pooled(connection);
+    if (owner.main === connection.owner.main && owner.main === driver) connection.setOwner(owner);
+    else owner.fail(new Error(TWO_RUNS));
+  }
 }
 
 export function routeUndici(): void {
