@@ -219,7 +219,7 @@ const RESULT = g.variants<Result, "status">("status", {
   keys: g.object({
     keys: g.list(KEY_DIGEST),
     next: g.nullable(PLACE),
-    large: g.optional(g.list(g.tuple([KEY, g.COUNT, g.COUNT]))),
+    large: g.list(g.tuple([KEY, g.COUNT, g.COUNT])),
     copying: g.FLAG,
     incomplete: g.FLAG,
     bootNumber: g.optional(g.COUNT),

@@ -25,8 +25,6 @@ import type { Liveness } from "./liveness.ts";
 const RECORDS_MIN = 32;
 /** A turn's timeout grows by `timeoutMs` for each this many bytes: 1 MiB gets 18 s by default. */
 const BYTES_PER_TIMEOUT = 131_072;
-/** The share of `Link.guessedBytes` that remains after the arrival of a smaller record. */
-const GUESS_KEPT = 15 / 16;
 
 /** The permission to move one record. Its holder must pass it to `RecordWindow.end`. */
 export interface Turn {
@@ -54,7 +52,7 @@ export interface Mover<Job> {
 interface Waiting {
   readonly mover: Mover<unknown>;
   readonly job: unknown;
-  readonly bytes: number | null;
+  readonly bytes: number;
 }
 
 /** The window for one peer, and the records that wait for it. */
@@ -64,11 +62,6 @@ interface Link {
   windowBytes: number;
   bytesUnderWay: number;
   usedAt: Micros;
-  /**
-   * The size that is assumed for a record whose size is unknown, because the peer runs an earlier
-   * release: about the largest size of late. Null before the first record and after a failure.
-   */
-  guessedBytes: number | null;
 }
 
 interface Context {
@@ -109,11 +102,11 @@ export class RecordWindow {
   }
 
   /**
-   * Asks for a turn to move a record with `bytes` of values, or of unknown size if `bytes` is null.
-   * A small record gets its turn at once, and any other at the end of this step or of a later one.
+   * Asks for a turn to move a record with `bytes` of values. A small record gets its turn at once,
+   * and a large one at the end of this step or of a later one.
    */
-  enter<Job>(peer: NodeId, bytes: number | null, mover: Mover<Job>, job: Job): void {
-    if (bytes !== null && !this.isLarge(bytes)) {
+  enter<Job>(peer: NodeId, bytes: number, mover: Mover<Job>, job: Job): void {
+    if (!this.isLarge(bytes)) {
       mover.onTurn(job, { timeoutMs: this.node.config.timeoutMs, share: null });
       return;
     }
@@ -129,7 +122,6 @@ export class RecordWindow {
       windowBytes: this.windowBytesMin,
       bytesUnderWay: 0,
       usedAt: this.node.out.now,
-      guessedBytes: null,
     };
     this.links.set(peer, link);
     return link;
@@ -166,7 +158,7 @@ export class RecordWindow {
 
   private giveTurnsOn(link: Link): void {
     for (let next = link.waiting[0]; next !== undefined; next = link.waiting[0]) {
-      const bytes = Math.max(1, next.bytes ?? link.guessedBytes ?? VALUE_BYTES_MAX);
+      const { bytes } = next;
       const fits = link.bytesUnderWay + bytes <= link.windowBytes;
       if (!fits && (link.bytesUnderWay > 0 || this.oversized !== null)) return;
       link.waiting.shift();
@@ -175,7 +167,7 @@ export class RecordWindow {
         next.mover.onPeerDown(next.job);
         continue;
       }
-      const timeoutMs = this.timeoutMsFor(next.bytes ?? VALUE_BYTES_MAX, link);
+      const timeoutMs = this.timeoutMsFor(bytes, link);
       link.bytesUnderWay += bytes;
       const share = { link, bytes, queuedBytes: link.bytesUnderWay, startedAt: this.node.out.now };
       if (!fits) this.oversized = share;
@@ -195,19 +187,16 @@ export class RecordWindow {
 
   /**
    * Ends a turn, unless it has ended already. `movedBytes` is the size of the values that have
-   * crossed the link, or null if the attempt has failed.
+   * crossed the link, or 0 if the attempt has failed.
    */
-  end(turn: Turn, movedBytes: number | null): void {
+  end(turn: Turn, movedBytes: number): void {
     const { share } = turn;
     if (share === null) return;
     turn.share = null;
     const { link } = share;
     link.bytesUnderWay -= share.bytes;
     link.usedAt = this.node.out.now;
-    link.guessedBytes = movedBytes === null
-      ? null
-      : Math.max(movedBytes, Math.floor((link.guessedBytes ?? 0) * GUESS_KEPT));
-    this.adapt(share, movedBytes ?? 0);
+    this.adapt(share, movedBytes);
     if (this.oversized === share) this.oversized = null;
     // Move the link to the end, so that the peers take turns with their oversized records.
     this.links.delete(link.peer);

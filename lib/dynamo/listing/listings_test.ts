@@ -167,12 +167,12 @@ Deno.test("listing: an owner that falls silent is passed over, and costs its pat
   equal(cluster.at("n1").now - before, 500_000);
 });
 
-Deno.test("listing: no stand-in counts for an owner of an earlier release", () => {
+Deno.test("listing: no stand-in counts for an overloaded owner", () => {
   const cluster = new Listed(["k0"]);
-  const [, ...old] = cluster.ownersOf("k0");
-  const error = refusal("unknown-method", "finish the upgrade");
-  cluster.answer = ({ to }) => old.includes(to) ? { status: "error", error } : undefined;
-  match(cluster.pageAtKey().error.message, /finish the upgrade/);
+  const [, ...busy] = cluster.ownersOf("k0");
+  const error = refusal("overloaded", "too many requests");
+  cluster.answer = ({ to }) => busy.includes(to) ? { status: "error", error } : undefined;
+  match(cluster.pageAtKey().error.message, /too many requests/);
 });
 
 Deno.test("listing: an owner does not count if another one knows of its removal", () => {

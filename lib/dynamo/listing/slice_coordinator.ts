@@ -76,11 +76,10 @@ export class SliceCoordinator {
       this.silent.some((node) => !request.owners.includes(node));
     if (sure.length >= Math.max(r, pr)) return awaitsStandIn ? null : "sure";
     // A stand-in has few of the range's keys, so it counts only once every asked node has answered,
-    // has failed or is late. No stand-in counts if an owner has refused because it is overloaded or
-    // its release cannot list keys: that owner might still answer a get.
+    // has failed or is late. No stand-in counts if an owner has refused because it is overloaded:
+    // that owner might still answer a get.
     if (this.silent.some((node) => !this.late.has(node))) return null;
-    const isAvoidable = this.hasFailed("unknown-method") || this.hasFailed("overloaded");
-    const standIns = isAvoidable ? 0 : answerers.length - owners.length;
+    const standIns = this.hasFailed("overloaded") ? 0 : answerers.length - owners.length;
     const ownersNeeded = Math.max(1, pr, r - standIns);
     if (sure.length >= ownersNeeded) return "sure";
     return owners.length >= ownersNeeded ? "in-doubt" : null;

@@ -64,7 +64,7 @@ class FilledAnew {
     const { harness } = this;
     const [scans, calls] = [harness.take("scan"), harness.calls("range.keys")];
     for (const { id } of scans) harness.step({ kind: "scanned", id, records: [], next: null });
-    const reply = { status: "keys", keys: [], next: null } as const;
+    const reply = { status: "keys", keys: [], next: null, large: [] } as const;
     for (const { id } of calls) harness.step({ kind: "reply", id, reply });
     if (scans.length + calls.length > 0) this.copy();
   }

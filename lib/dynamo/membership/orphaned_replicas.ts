@@ -283,7 +283,7 @@ export class OrphanedReplicas implements Mover<Offer> {
 
   onFailed({ id, owner, keys, turn }: OrphanCall): void {
     this.node.conversations.end(id);
-    if (turn !== null) this.node.recordWindow.end(turn, null);
+    if (turn !== null) this.node.recordWindow.end(turn, 0);
     this.giveUp(owner, keys);
   }
 

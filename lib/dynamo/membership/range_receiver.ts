@@ -286,7 +286,7 @@ export class RangeReceiver implements Mover<WantedKey> {
 
   onRecord(pull: KeyPull, reply: PeerReply): void {
     // The link is free for the next record while this one is being stored.
-    this.node.recordWindow.end(pull.turn, reply.status === "record" ? replyBytes(reply) : null);
+    this.node.recordWindow.end(pull.turn, reply.status === "record" ? replyBytes(reply) : 0);
     if (
       reply.status !== "record" ||
       this.node.out.guard("answer-outdated", this.node.conversations.hasOutdated(pull.id))
@@ -308,7 +308,7 @@ export class RangeReceiver implements Mover<WantedKey> {
 
   finishPull(pull: KeyPull, wentWell: boolean): void {
     this.node.conversations.end(pull.id);
-    this.node.recordWindow.end(pull.turn, null);
+    this.node.recordWindow.end(pull.turn, 0);
     this.onKeyOver(pull.transfer, pull, wentWell);
   }
 

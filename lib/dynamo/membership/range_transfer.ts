@@ -57,8 +57,8 @@ export class RangeTransfer {
   private readonly covered = new Map<string, TreeHash>();
   /** The keys of the current page that have yet to be fetched. */
   readonly queue: KeyDigest[] = [];
-  /** The sizes of the current page's large records; null if the source does not tell them. */
-  private large: ReadonlyMap<string, number> | null = null;
+  /** The sizes of the current page's large records. */
+  private large: ReadonlyMap<string, number> = new Map();
   /** The number of keys that wait for their turn on the link, or are being fetched or stored. */
   pulling = 0;
   /**
@@ -151,9 +151,9 @@ export class RangeTransfer {
     return next;
   }
 
-  /** Returns the size of a record of the current page: 0 if it is small, and null if unknown. */
-  bytesOf(key: string): number | null {
-    return this.large === null ? null : this.large.get(key) ?? 0;
+  /** Returns the size of a record of the current page: 0 if it is small. */
+  bytesOf(key: string): number {
+    return this.large.get(key) ?? 0;
   }
 
   endPull(): void {
@@ -176,7 +176,7 @@ export class RangeTransfer {
     this.isSourceIncomplete ||= incomplete === true;
     if (bootNumber !== undefined) this.sameLife = { listedBy: bootNumber };
     this.after = next;
-    this.large = large === undefined ? null : new Map(large.map(([key, bytes]) => [key, bytes]));
+    this.large = new Map(large.map(([key, bytes]) => [key, bytes]));
     for (const entry of keys) {
       if (entry[1] === UNKNOWN || this.covered.get(entry[0]) !== entry[1]) this.queue.push(entry);
     }

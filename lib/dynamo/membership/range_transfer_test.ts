@@ -12,39 +12,49 @@ const page = (...entries: readonly (readonly [string, string])[]): KeyDigest[] =
 Deno.test("transfer: only keys that are missing or differ are copied", () => {
   const it = transfer("n1", ["n1"]);
   it.onOwn(page(["a", "1"], ["b", "1"]));
-  it.onPage({ status: "keys", keys: page(["a", "1"], ["b", "2"], ["c", "1"]), next: null });
+  it.onPage({
+    status: "keys",
+    keys: page(["a", "1"], ["b", "2"], ["c", "1"]),
+    next: null,
+    large: [],
+  });
   assert.deepEqual(it.queue, page(["b", "2"], ["c", "1"]));
 });
 
 Deno.test("transfer: a key that is listed without its digest is fetched each time", () => {
   const it = transfer("n1", ["n1"]);
   const unknown = page(["a", "0".repeat(16)]);
-  it.onPage({ status: "keys", keys: unknown, next: null });
+  it.onPage({ status: "keys", keys: unknown, next: null, large: [] });
   for (const [key, digest] of it.queue.splice(0)) it.onPulled(key, digest);
-  it.onPage({ status: "keys", keys: unknown, next: null });
+  it.onPage({ status: "keys", keys: unknown, next: null, large: [] });
   assert.deepEqual(it.queue, unknown);
 });
 
 Deno.test("transfer: the pass after the fence finds only keys that changed since the first pass", () => {
   const it = transfer("n1", ["n1"]);
-  it.onPage({ status: "keys", keys: page(["a", "1"], ["b", "1"]), next: null });
+  it.onPage({ status: "keys", keys: page(["a", "1"], ["b", "1"]), next: null, large: [] });
   for (const [key, digest] of it.queue.splice(0)) it.onPulled(key, digest);
   assert.equal(it.keys, 2);
-  it.onPage({ status: "keys", keys: page(["a", "1"], ["b", "2"], ["c", "1"]), next: null });
+  it.onPage({
+    status: "keys",
+    keys: page(["a", "1"], ["b", "2"], ["c", "1"]),
+    next: null,
+    large: [],
+  });
   assert.deepEqual(it.queue, page(["b", "2"], ["c", "1"]));
 });
 
 Deno.test("transfer: from several sources each key is copied once, unless their records differ", () => {
   const it = transfer(null, ["n1", "n2"]);
-  it.onPage({ status: "keys", keys: page(["a", "1"]), next: null });
+  it.onPage({ status: "keys", keys: page(["a", "1"]), next: null, large: [] });
   for (const [key, digest] of it.queue.splice(0)) it.onPulled(key, digest);
-  it.onPage({ status: "keys", keys: page(["a", "1"], ["b", "1"]), next: null });
+  it.onPage({ status: "keys", keys: page(["a", "1"], ["b", "1"]), next: null, large: [] });
   assert.deepEqual(it.queue, page(["b", "1"]));
 });
 
 Deno.test("transfer: a page is done when all its keys are copied", () => {
   const it = transfer("n1", ["n1"]);
-  it.onPage({ status: "keys", keys: page(["a", "1"]), next: null });
+  it.onPage({ status: "keys", keys: page(["a", "1"]), next: null, large: [] });
   assert.equal(it.isPageDone, false, "a key is not requested yet");
   assert.deepEqual(it.startPull(1), ["a", "1"]);
   assert.equal(it.startPull(1), undefined, "one at a time");
@@ -55,7 +65,12 @@ Deno.test("transfer: a page is done when all its keys are copied", () => {
 
 Deno.test("transfer: a limited number of keys is fetched at once", () => {
   const it = transfer("n1", ["n1"]);
-  it.onPage({ status: "keys", keys: page(["a", "1"], ["b", "1"], ["c", "1"]), next: null });
+  it.onPage({
+    status: "keys",
+    keys: page(["a", "1"], ["b", "1"], ["c", "1"]),
+    next: null,
+    large: [],
+  });
   const started = [2, 2, 2].map((most) => it.startPull(most)?.[0]);
   assert.deepEqual(started, ["a", "b", undefined]);
   it.endPull();

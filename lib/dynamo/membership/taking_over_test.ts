@@ -77,7 +77,11 @@ Deno.test("taking over: it begins again where too many changes of a key wait for
   node.step({ kind: "scanned", id: scan?.id ?? 0, records: [], cached, next: null });
   const [list] = node.calls("range.keys");
   const keys = [[KEY, ""]] as const;
-  node.step({ kind: "reply", id: list?.id ?? 0, reply: { status: "keys", keys, next: null } });
+  node.step({
+    kind: "reply",
+    id: list?.id ?? 0,
+    reply: { status: "keys", keys, next: null, large: [] },
+  });
   const [get] = node.calls("replica.get");
   node.step({ kind: "reply", id: get?.id ?? 0, reply: { status: "record", siblings: SIBLINGS } });
   assert.deepEqual(node.calls("range.fence"), [], "the key is missing");
@@ -106,7 +110,7 @@ Deno.test("taking over: a receiver copies, has the sender stop, copies the rest,
       [list.to, list.request],
       [LEAVING, { method: "range.keys", ...place, after: null }],
     );
-    answer(list, { status: "keys", keys: [[key, key]], next: null });
+    answer(list, { status: "keys", keys: [[key, key]], next: null, large: [] });
     answer(call("replica.get"), { status: "record", siblings: SIBLINGS });
     node.step({ kind: "loaded", id: node.one("load").id, record: null });
     node.step({ kind: "stored", id: node.one("store").id });
@@ -161,7 +165,7 @@ Deno.test("taking over: a leaving node does not stop its own transfer while a sl
   tick();
   const [scan] = node.take("scan").filter(({ from }) => from !== undefined);
   node.step({ kind: "scanned", id: scan?.id ?? 0, records: [], next: null });
-  const listed = { status: "keys", keys: [], next: null } as const;
+  const listed = { status: "keys", keys: [], next: null, large: [] } as const;
   for (const method of ["range.keys", "range.fence", "range.keys"] as const) {
     const reply = method === "range.keys" ? listed : { status: "stored" } as const;
     node.step({ kind: "reply", id: node.calls(method)[0]?.id ?? 0, reply });
@@ -186,7 +190,7 @@ Deno.test("taking over: the right register writer is asked, though a join has re
   const node = started(leaving.ring.steps.at(-1)?.receiver as string, config);
   learn(node, leaving.state());
   tick(node);
-  const listed = { status: "keys", keys: [], next: null } as const;
+  const listed = { status: "keys", keys: [], next: null, large: [] } as const;
   for (const method of ["range.keys", "range.fence", "range.keys"] as const) {
     const reply = method === "range.keys" ? listed : { status: "stored" } as const;
     for (const { id } of node.calls(method)) node.step({ kind: "reply", id, reply });

@@ -86,7 +86,7 @@ class Started extends ReplicaHarness {
   }
 
   /** Answers all scans with no records, and all `range.keys` calls with `keys`, until they stop. */
-  copy(keys: PeerReply = { status: "keys", keys: [], next: null }): void {
+  copy(keys: PeerReply = { status: "keys", keys: [], next: null, large: [] }): void {
     for (let rounds = 0; rounds < 1_000; rounds++) {
       const scans = this.take("scan");
       const calls = this.calls("range.keys");

@@ -1,9 +1,5 @@
 /**
  * Interprets the stores of releases up to 0.3.0, which lack some of the fields that recovery uses.
- *
- * A downgrade needs no code here. Those releases read `condition`, `neverComplete` and `blank` as
- * this release writes them, if at all, and ignore the newer fields. Their nodes report no missing
- * disks, so doubts arise only between upgraded nodes.
  */
 import { type Boot, SETTLED } from "../types/boot.ts";
 

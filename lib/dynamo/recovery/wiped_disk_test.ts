@@ -160,7 +160,7 @@ Deno.test("wiped disk: what was copied before a range got a new owner does not c
   for (let calls = begun, tick = 0; tick < 40; calls = listings(), tick++) {
     for (const { id, to, request } of calls) {
       if (request.start === start && request.epoch === 2) copiedFrom.push(to);
-      node.step({ kind: "reply", id, reply: { status: "keys", keys: [], next: null } });
+      node.step({ kind: "reply", id, reply: { status: "keys", keys: [], next: null, large: [] } });
     }
     node.pass(250);
   }

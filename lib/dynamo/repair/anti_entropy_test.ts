@@ -136,7 +136,11 @@ Deno.test("anti-entropy: an exchange ends when its range moves away while keys a
   assert.equal(bench.replica.ring.grid, grid);
   const place = { key: KEY, position: "0".repeat(32) };
   bench.step({ kind: "scanned", id: scan.id, records: [], next: place });
-  bench.step({ kind: "reply", id: listing.id, reply: { status: "keys", keys: [], next: null } });
+  bench.step({
+    kind: "reply",
+    id: listing.id,
+    reply: { status: "keys", keys: [], next: null, large: [] },
+  });
   assert.equal(bench.replica.stats().counters.exchangesFailed, 1);
 });
 
@@ -208,6 +212,7 @@ Deno.test("anti-entropy: what only the peer has is fetched, and what only this n
           status: "keys",
           keys: request.leaves.includes(0) ? [["theirs", "f".repeat(16)]] : [],
           next: null,
+          large: [],
         };
       case "replica.get":
         sent.push(`get ${request.key}`);

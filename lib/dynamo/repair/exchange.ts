@@ -41,8 +41,6 @@ interface Listing {
   readonly theirs: Map<string, TreeHash>;
   readonly own: Map<string, TreeHash>;
   readonly large: Record<Side, Map<string, LargeRecord>>;
-  /** False if the peer runs an earlier release, which does not tell the sizes of its records. */
-  isSized: boolean;
   /** How many of the sides (this node and the peer) have yet to list their last page of keys. */
   open: number;
 }
@@ -51,8 +49,8 @@ export interface DifferingKey {
   readonly key: string;
   /** True if the peer has listed the key. */
   readonly atPeer: boolean;
-  /** The size of the larger of the two records: 0 if both are small, and null if it is unknown. */
-  readonly bytes: number | null;
+  /** The size of the larger of the two records: 0 if both are small. */
+  readonly bytes: number;
   /** The side that has no record, or seems to have the older one; null if both have small ones. */
   readonly behind: Side | null;
 }
@@ -96,7 +94,7 @@ export class Exchange {
   private differing: number[] = [];
   /** Differing leaves, in groups that lie close enough together for one scan. */
   private runs: number[][] = [];
-  /** True if keys that may have large records were queued since the last `scatter`. */
+  /** True if keys with large records were queued since the last `scatter`. */
   private hasListedLarge = false;
 
   constructor(
@@ -162,7 +160,6 @@ export class Exchange {
           theirs: new Map(),
           own: new Map(),
           large: { own: new Map(), theirs: new Map() },
-          isSized: true,
           open: 2,
         };
         return { kind: "keys", range: this.currentRange, leaves, after: null };
@@ -196,8 +193,7 @@ export class Exchange {
     if (listing === null) return;
     if (side === "theirs") this.isPeerCopying = copying === true;
     for (const [key, hash] of keys) listing[side].set(key, hash);
-    if (large === undefined) listing.isSized = false;
-    for (const record of large ?? []) listing.large[side].set(record[0], record);
+    for (const record of large) listing.large[side].set(record[0], record);
     if (next === null && --listing.open === 0) this.compare(listing);
   }
 
@@ -242,11 +238,11 @@ export class Exchange {
   }
 }
 
-function describe(key: string, { own, theirs, large, isSized }: Listing): DifferingKey {
+function describe(key: string, { own, theirs, large }: Listing): DifferingKey {
   const atPeer = theirs.has(key);
   const [, ownBytes = 0, ownStampUs = 0] = large.own.get(key) ?? [];
   const [, theirBytes = 0, theirStampUs = Infinity] = large.theirs.get(key) ?? [];
-  const bytes = atPeer && !isSized ? null : Math.max(ownBytes, theirBytes);
+  const bytes = Math.max(ownBytes, theirBytes);
   // A listing tells the stamps of large records only.
   if (bytes === 0 && atPeer && own.has(key)) return { key, atPeer, bytes, behind: null };
   return { key, atPeer, bytes, behind: !atPeer || ownStampUs > theirStampUs ? "theirs" : "own" };

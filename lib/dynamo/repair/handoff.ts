@@ -214,7 +214,7 @@ export class Handoff implements Mover<WaitingHint> {
     node.records.change(place.key, { kind: "hint-done", target, siblings }, node.out);
   }
 
-  private finish({ id, run, turn }: HintDelivery, movedBytes: number | null = null): void {
+  private finish({ id, run, turn }: HintDelivery, movedBytes: number = 0): void {
     this.node.conversations.end(id);
     if (turn !== null) this.node.recordWindow.end(turn, movedBytes);
     this.runs.onDeliveryOver(run);

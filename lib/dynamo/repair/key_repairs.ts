@@ -164,7 +164,7 @@ export class KeyRepairs implements Mover<DueKey> {
   finish(repair: KeyRepair, wentWell: boolean): void {
     const { node } = this;
     node.conversations.end(repair.id);
-    node.recordWindow.end(repair.turn, wentWell ? repair.movedBytes : null);
+    node.recordWindow.end(repair.turn, wentWell ? repair.movedBytes : 0);
     if (wentWell) node.counters.keysRepaired++;
     this.exchanges.onRepairOver(repair.exchange, wentWell);
   }

@@ -48,8 +48,7 @@ export function makeInitialRing(
     partitions: plan.partitioning === "random-tokens" ? 0 : plan.partitions,
     tokens: sortedByPosition(tokens),
     members: sorted,
-    // The rule that spreads replicas over zones in rounds matters only above N = 3. Up to N = 3 it
-    // is left out, so that the cluster can also admit nodes of releases that lack the rule.
+    // The rule that spreads replicas over zones in rounds matters only above N = 3.
     ...plan.n > 3 && { zoneRule: "rounds" },
   };
 }

@@ -98,14 +98,11 @@ export interface WriteReply {
   /** The nodes in `acks` that hold a hint, each with the owner for which the hint is kept. */
   readonly hints: readonly { readonly holder: NodeId; readonly for: NodeId }[];
   readonly replicas: readonly ReplicaTrace[];
-  /**
-   * Set only for a delete without a context: true if the delete's read found a value. Nodes of
-   * older releases leave the field out.
-   */
+  /** Set only for a delete without a context: true if the delete's read found a value. */
   readonly found?: boolean;
   /**
    * The number of values that the coordinator holds for the key after the write. Set only if there
-   * are several. Other replicas may hold further ones. Nodes of older releases leave the field out.
+   * are several. Other replicas may hold further ones.
    */
   readonly siblings?: number;
 }

@@ -2,7 +2,7 @@
  * The requests that nodes send to each other, and their replies. Over HTTP, these messages are the
  * parameters and results of JSON-RPC calls. The *caller* sends a request, and the *callee* answers.
  *
- * A new field must be optional, because nodes of earlier releases neither send nor read it. The
+ * A new field must be optional, because nodes of the last release neither send nor read it. The
  * type check then demands a validator for the field in `nodes/rpc/message_guards.ts`.
  */
 import type { CountsText } from "../gossip/counts.ts";
@@ -327,8 +327,7 @@ export type PeerReply =
     readonly siblings: Siblings;
     /**
      * The reason why the key may have values that `siblings` lacks, so that an empty list does not
-     * prove the key absent. The name `doubt` is fixed by earlier releases, and has nothing to do
-     * with ranges in doubt.
+     * prove the key absent. Despite its name, the field has nothing to do with ranges in doubt.
      */
     readonly doubt?: Caveat;
   }
@@ -413,9 +412,9 @@ export type PeerReply =
     readonly next: KeyPlace | null;
     /**
      * The page's large records, by whose sizes the caller paces its fetches
-     * (`context/record_window.ts`). Absent only if the callee runs an earlier release.
+     * (`context/record_window.ts`).
      */
-    readonly large?: readonly LargeRecord[];
+    readonly large: readonly LargeRecord[];
     /** For `tree.keys`: true if the callee is copying the range, and so fetches what it lacks. */
     readonly copying?: true;
     /** For `range.keys`: true if the range was never complete at the callee (`holdings.ts`). */
