@@ -67,10 +67,10 @@ const MOVED = ["wrong-owner", "removed"];
  */
 const ALWAYS_REFUSED = [400, 401, 403, 413, 415];
 /**
- * The statuses of a node that cannot list keys, because it lacks `--list-keys` or is of an earlier
- * release. The next node is then asked, since it may differ during a rolling restart.
+ * The status of a node that lacks `--list-keys`. The next node is then asked, since it may differ
+ * during a rolling restart.
  */
-const NOT_LISTING = [403, 404];
+const NOT_LISTING = 403;
 const NOT_ASKED = refused("timed-out", "the time was over before a node was asked", true);
 
 export class Dispatcher {
@@ -129,7 +129,7 @@ export class Dispatcher {
       }
       const { reply } = answer;
       if (isServed(method, reply)) return { reply, node, tried };
-      if (key === null && NOT_LISTING.includes(reply.status)) {
+      if (key === null && reply.status === NOT_LISTING) {
         // Keep an earlier HTTP error, since that of a node which can list keys says more.
         if (refusal.error.status === null) refusal = refusalOf(reply);
         continue;

@@ -116,13 +116,8 @@ function pageOf(asked: Asked, after: string, doubted: RingSpan | undefined): Pag
   const doubt = doubted === undefined ? "" : ["", doubted.start, doubted.end].join(DOUBT_MARK);
   const place = { tried: asked.tried, after: after + doubt };
   if ("refusal" in asked) {
-    const { code, message, skip } = asked.refusal.error;
-    const advice = code === "not-found" ? ". Nodes list keys from version 0.5.0 on" : "";
-    throw errorOf(asked.refusal, {
-      ...place,
-      ...skip && { skip: skip + doubt },
-      message: message + advice,
-    });
+    const { skip } = asked.refusal.error;
+    throw errorOf(asked.refusal, { ...place, ...skip && { skip: skip + doubt } });
   }
   try {
     const body = jsonOf(asked.reply);

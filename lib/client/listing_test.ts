@@ -98,7 +98,6 @@ for (const [kind, more] of [["wipe", { downMs: 100 }], ["key-limit", { forMs: 60
 const problem = (status, code) =>
   Response.json({ type: `urn:x:${code}`, detail: code }, { status });
 const ANSWERS = {
-  old: () => problem(404, "not-found"),
   closed: () => problem(403, "listing-not-allowed"),
   open: () => Response.json({ keys: ["a", "b"], after: null }),
   stuck: () => Response.json({ keys: [], after: "same" }),
@@ -111,9 +110,8 @@ const clientOf = (...hosts) =>
   });
 
 Deno.test("keys: nodes that do not list are passed over, and other answers are no list", async () => {
-  const client = clientOf("old", "closed", "open");
+  const client = clientOf("closed", "open");
   for (let turn = 0; turn < 3; turn++) deepEqual(await all(client.keys()), ["a", "b"]);
-  await rejects(all(clientOf("old").keys()), /from version 0.5.0/);
   await rejects(all(clientOf("closed").keys()), { code: "listing-not-allowed" });
   for (const host of ["stuck", "proxy"]) {
     await rejects(all(clientOf(host).keys()), { code: "bad-answer" });

@@ -29,8 +29,6 @@ const GATHER_MS = 1;
 const CALLS_UNDER_WAY_MAX = 512;
 /** How many microtasks to wait before sending. Calls made together arrive up to this far apart. */
 const MICROTASKS = 8;
-/** How long calls go singly after a node has refused batches. It may then have been upgraded. */
-const UNBATCHED_MS = 60_000;
 
 /** True if the answer to a batch shows that `POST /kv` itself is not supported there. */
 export function lacksBatches(reply: Omit<Reply, "bytes">): boolean {
@@ -44,7 +42,8 @@ export class Multiplexer {
   private stopGathering: (() => void) | null = null;
   private requestsUnderWay = 0;
   private readonly underWay = new Set<Call>();
-  private unbatchedUntilMs = -Infinity;
+  /** False once a batch has been refused, as behind a proxy that does not pass batches on. */
+  private takesBatches = true;
 
   constructor(private readonly host: ClientHost, private readonly node: string) {}
 
@@ -66,10 +65,6 @@ export class Multiplexer {
       if (gathered.size === RUNNING_LINES_MAX) this.flush();
       else if (gathered.size === 1) void this.flushSoon();
     });
-  }
-
-  private get takesBatches(): boolean {
-    return this.host.nowMs() >= this.unbatchedUntilMs;
   }
 
   private async flushSoon(): Promise<void> {
@@ -172,11 +167,10 @@ export class Multiplexer {
       return refused("unreachable", `${this.node}: the answer ended early`, false);
     }
     if (!lacksBatches(reply)) return { reply };
-    // Only a node's own refusal proves that nothing was written. If a proxy refused, never try a
-    // batch again, because each try would make its writes indeterminate.
-    const { definite } = refusalOf(reply);
-    this.unbatchedUntilMs = definite ? this.host.nowMs() + UNBATCHED_MS : Infinity;
-    if (definite || call.request.method === "GET") return "again";
+    // Never try a batch again, because each try could make its writes indeterminate: only a node's
+    // own refusal proves that nothing was written.
+    this.takesBatches = false;
+    if (refusalOf(reply).definite || call.request.method === "GET") return "again";
     return reply.status === 200 ? badAnswer(`POST ${BATCH_PATH} has no lines`) : { reply };
   }
 }

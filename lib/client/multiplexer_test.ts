@@ -135,7 +135,7 @@ Deno.test("when an answer breaks or ends early, open writes are indeterminate an
   }
 });
 
-Deno.test("an older node gets single requests, and another batch after a minute", async () => {
+Deno.test("the calls of a batch that the node itself refuses are sent again singly", async () => {
   const { client, pass } = scripted();
   const both = () => [client.put("a", "v"), client.delete("b")];
   const calls = both();
@@ -144,9 +144,6 @@ Deno.test("an older node gets single requests, and another batch after a minute"
   deepEqual(await outcomes(calls), ["ok", "ok"]);
   both();
   equal(methods(await pass()), "DELETE,PUT");
-  await pass(60_000);
-  both();
-  equal(methods(await pass()), "POST");
 });
 
 Deno.test("a proxy's 404 repeats no write, since it may be the page for a node that has died", async () => {

@@ -98,8 +98,7 @@ export async function askRoute<R extends keyof NodeApi>(
 /**
  * Tests whether a node's `/kv` accepts this `secret`, or no secret. Returns `open` if it does,
  * `token` if the node demands another token, and null if the answer does not tell. The request
- * names no key, which is enough: nodes of every release check the token before readiness and the
- * key.
+ * names no key, which is enough: a node checks the token before readiness and the key.
  */
 export async function tryKvAccess(
   base: string,

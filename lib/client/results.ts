@@ -69,7 +69,7 @@ export type PutResult =
     readonly hints: readonly { readonly holder: string; readonly for: string }[];
     /**
      * The number of values that the write has left, if there are several, as far as its coordinator
-     * knows. Older nodes never send it.
+     * knows.
      */
     readonly siblings?: number;
     readonly node: string;
@@ -79,7 +79,7 @@ export type PutResult =
 export type DeleteResult = PutResult & {
   /**
    * True if the node found a value to delete. It is present only if the delete succeeded and sent
-   * no context, and older nodes never send it.
+   * no context.
    */
   readonly found?: boolean;
 };

@@ -116,7 +116,7 @@ async function requireBatches(
   if (!("response" in answer) || !lacksBatches(answer.response)) return;
   throw new RangeError(
     `--multiplex needs POST ${BATCH_PATH}, which ${node} answers with ${answer.response.status}: ` +
-      "give the URLs of the nodes themselves, of release 0.5.0 or later",
+      "give the URLs of the nodes themselves",
   );
 }
 

@@ -15,7 +15,7 @@
  *
  * Requests are also compared by their rate, and by the peak memory of the largest node. After the
  * warm-up both clusters have the same keys; at the end the faster one has more. `--multiplex` says
- * which checkouts get their calls in batches, which 0.4.0 and earlier do not support.
+ * which checkouts get their calls in batches.
  */
 import { parseArgs } from "node:util";
 import { usageOf } from "../../cli/bench/process_usage.ts";
