@@ -43,7 +43,7 @@ export async function change(
     log(`${dead} does not answer: waiting until ${planner.id} has noticed that`);
   }
   const makePlan = () => access.plan(planner.url, act, { ...subject, weight, zone, force });
-  const answer = await onceBelievedDown(makePlan, () => isDead).catch(explainPlan);
+  const answer = await onceBelievedDown(makePlan, () => isDead);
   const found = await survey(access, cluster);
   const goes = subject.node ?? null;
   const warnings = [
@@ -92,7 +92,7 @@ function describe(act: ActName, { node, url }: PlanFields, plan: Plan): string[]
     "",
     `To be copied: ${plural(plan.copies, "range")}, about ${plural(plan.keys, "key")} ` +
     `(${formatBytes(plan.bytes)}).`,
-    ...(plan.warnings ?? []).flatMap((warning) => wrapped(`Warning: ${warning}.`)),
+    ...plan.warnings.flatMap((warning) => wrapped(`Warning: ${warning}.`)),
   ];
 }
 
@@ -111,16 +111,6 @@ export async function confirm(lines: readonly string[]): Promise<void> {
   log(...lines);
   if (await isConfirmed("Commit this plan?")) return;
   throw new ClusterError("failed", "cancelled: nothing has changed");
-}
-
-/**
- * Rethrows the error of a plan, with advice to upgrade if the node is too old for `--force`. Such a
- * node only says that it does not know the field.
- */
-function explainPlan(error: unknown): never {
-  const { message, kind } = asFailure(error);
-  if (!message.includes("unknown field 'force'")) throw error;
-  throw new ClusterError(kind, `${message}. Upgrade the nodes first: --force needs that`);
 }
 
 /** Rethrows the error of a commit, with a sentence on whether the change may have been made. */

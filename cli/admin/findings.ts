@@ -5,6 +5,7 @@
 import type { Survey } from "../../cluster/client/loss.ts";
 import { type Finding, findingsOf } from "../../lib/health/findings.ts";
 import type { Losses } from "../../lib/health/losses.ts";
+import { UPGRADE_STEP } from "../../lib/health/releases.ts";
 import type { Asker, Silence } from "../../lib/health/situation.ts";
 import type { Access } from "./access.ts";
 import { wrapped } from "./output.ts";
@@ -15,6 +16,7 @@ import { wrapped } from "./output.ts";
  */
 const SILENCES: readonly (readonly [string, Silence["code"]])[] = [
   ["is a node of another cluster", "displaced"],
+  [UPGRADE_STEP, "too-old"],
   ["certificate has expired", "certificate-expired"],
   ["certificate is not yet valid", "certificate-not-yet-valid"],
   ["certificate that is not trusted", "unreachable"],
@@ -23,8 +25,9 @@ const SILENCES: readonly (readonly [string, Silence["code"]])[] = [
 export function askerOf(access: Access, { cluster }: Survey): Asker {
   const silences = cluster.unreached.map(({ id, url, failure: { message } }) => {
     // The URL is removed from the reason, so that members that fail in the same way share one
-    // finding.
-    const reason = message.replace(url, "it").replace(/^it is (down|unreachable): /, "");
+    // finding. A step is removed too, as the finding gives its own.
+    const reason = message.replace(url, "it").replace(/^it is (down|unreachable): /, "")
+      .replace(`: ${UPGRADE_STEP}`, "");
     return [id, {
       reason,
       code: SILENCES.find(([words]) => message.includes(words))?.[1],

@@ -24,7 +24,14 @@ function warnings(act: ActName, goes: string | null, second: Second = {}): Promi
     const { left = 0, isLeaving = false, recovery = { status: "settled", ranges: 0 } } = own;
     const members = [...IDS, "n4"].map((id) => ({ id, memberStatus: "member" }))
       .concat({ id: "n5", memberStatus: own.n5 ?? "left" });
-    const status = { ready: true, peers: {}, ringVersion: id, recovery, members };
+    const status = {
+      ready: true,
+      memberStatus: "member",
+      peers: {},
+      ringVersion: id,
+      recovery,
+      members,
+    };
     return { id, url: `http://${id}`, isLeaving, status, left };
   });
   const unreached = [{ id: "n4", url: "http://n4", failure: { message: "it is down" } }];

@@ -37,7 +37,7 @@ interface Row {
    */
   readonly share: number;
   readonly keys: number | null;
-  /** Also null while the member is counting its keys, or if its release does not count them. */
+  /** Also null while the member is counting its keys. */
   readonly liveKeys: number | null;
   readonly deletedKeys: number | null;
   readonly upkeep: NodeStatus["upkeep"] | null;
@@ -66,7 +66,7 @@ export async function status(access: Access, flags: { readonly strict?: true }):
   });
   const examined = await examine(access, found);
   const { cluster, losses, nodes, transfersLeft, judgement: { findings } } = examined;
-  const { cluster: name, clusterId = null, config: { n, r, w } } = cluster.reached[0].status;
+  const { cluster: name, clusterId, config: { n, r, w } } = cluster.reached[0].status;
   const healthy = !findings.some(({ grave }) => grave);
   const facts = { cluster: name, clusterId, n, r, w, transfersLeft, ...lossFields(losses) };
   const restore = lastRestoreOf(cluster.reached.map(({ status }) => status));
@@ -78,8 +78,7 @@ export async function status(access: Access, flags: { readonly strict?: true }):
     ...healthy ? [healthyLine(findings.length)] : [],
   ];
   report(access.isJson, { healthy, ...facts, restore: restoreField(restore), findings, nodes }, [
-    `Cluster ${name}: ${plural(nodes.length, "member")}, N=${n} R=${r} W=${w}` +
-    (clusterId === null ? "" : `, id ${clusterId}`),
+    `Cluster ${name}: ${plural(nodes.length, "member")}, N=${n} R=${r} W=${w}, id ${clusterId}`,
     "",
     ...tableOf(nodes),
     ...upkeepLines(cluster.reached.map(({ status }) => status)),
@@ -102,15 +101,7 @@ export async function examine(access: Access, found: Members): Promise<Examinati
   const leaving = cluster.members.filter(({ isLeaving }) => isLeaving).map(({ id }) => id);
   const ownedBy = (id: string): number =>
     shareOf(view.ranges.filter(({ primaries }) => primaries.includes(id)));
-  // Nodes up to release 0.5.0 do not report `movesKeys`. They are assumed to be moving keys if
-  // there is any sign of a move in the cluster.
-  const movesKeys = leaving.length > 0 ||
-    states.some(({ left, orphanedReplicas }) => left > 0 || orphanedReplicas);
-  const holders = cluster.reached.map(({ id, status }) => ({
-    movesKeys,
-    ...status,
-    share: ownedBy(id),
-  }));
+  const holders = cluster.reached.map(({ id, status }) => ({ ...status, share: ownedBy(id) }));
   const nodes = await Promise.all(cluster.members.map(async (member): Promise<Row> => {
     const { id, url } = member;
     const known = { id, url, share: ownedBy(id) };
@@ -164,12 +155,11 @@ export function exposureLines(nodes: readonly Row[]): string[] {
 /** Joins the warnings that `admin` has `found` about a member with the member's `own` warnings. */
 function warningFields(
   found: readonly AdminWarning[],
-  own: Pick<NodeStatus, "warnings" | "warningCodes"> = { warnings: [] },
+  own: Pick<NodeStatus, "warnings" | "warningCodes"> = { warnings: [], warningCodes: [] },
 ): Pick<Row, "warnings" | "warningCodes"> {
-  const ownCodes = own.warningCodes ?? own.warnings.map(() => "unknown");
   return {
     warnings: [...found.map(({ text }) => text), ...own.warnings],
-    warningCodes: [...found.map(({ code }) => code), ...ownCodes],
+    warningCodes: [...found.map(({ code }) => code), ...own.warningCodes],
   };
 }
 
@@ -198,9 +188,8 @@ async function stateOf(
   transfers: TransfersState | ClusterError | undefined,
   lag: readonly AdminWarning[],
 ): Promise<Omit<Row, "id" | "url" | "share">> {
-  // Only nodes of release 0.1.0 do not report their version.
-  const { ready, recovery, version = "0.1.0", keys, hints, bytesOnDisk } = member.status;
-  const { liveKeys = null, deletedKeys = null, upkeep = null } = member.status;
+  const { ready, recovery, version, kvAccess, keys, hints, bytesOnDisk } = member.status;
+  const { liveKeys, deletedKeys, upkeep } = member.status;
   const found: AdminWarning[] = [];
   if (!ready) {
     const answer = await access.ask(member.url, "GET /ready").catch(asFailure);
@@ -224,7 +213,7 @@ async function stateOf(
   return {
     state,
     version,
-    kvAccess: await access.kvAccess(member.url, member.status),
+    kvAccess,
     keys,
     liveKeys,
     deletedKeys,

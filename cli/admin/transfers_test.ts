@@ -2,6 +2,7 @@ import { deepEqual } from "node:assert/strict";
 import type { Access } from "./access.ts";
 import type { Members } from "../../cluster/client/members.ts";
 import { readTransfers, readWithCopies } from "./transfers.ts";
+import { VERSION } from "../../nodes/system/version.ts";
 
 Deno.test("transfers: the warnings of receivers are told, and no others", async () => {
   const state = { left: 1, moves: [{ from: "a", to: "b", phase: "waiting" }] };
@@ -19,6 +20,7 @@ Deno.test("transfers: they are not done while the remaining owners copy from eac
   const status = {
     ...member,
     cluster: "dynamo",
+    version: VERSION,
     ready: true,
     ringVersion: "",
     keys: 0,

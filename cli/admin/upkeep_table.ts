@@ -6,20 +6,19 @@ import { table } from "./output.ts";
 
 const COLUMNS = ["NODE", "LIVE", "DELETED", "OLDEST TOMBSTONE", "COMPARED", "SCRUBBED"];
 
-/** Returns the table after an empty line. Members of releases without these facts have no row. */
+/** Returns the table after an empty line. */
 export function upkeepLines(members: readonly NodeStatus[]): string[] {
-  const rows = members.flatMap(({ id, config, liveKeys = null, deletedKeys = null, upkeep }) => {
-    if (upkeep === undefined) return [];
+  const rows = members.map(({ id, config, liveKeys, deletedKeys, upkeep }) => {
     const hasTrees = config.antiEntropyIntervalMs !== 0;
-    return [[
+    return [
       id,
       ...[liveKeys, deletedKeys].map((count) => count === null ? "counting" : formatCount(count)),
       deletedKeys === null ? "counting" : oldestTombstone(upkeep, config.reapIntervalMs !== 0),
       hasTrees ? oldestComparison(upkeep) : "off",
       hasTrees && config.scrubIntervalMs !== 0 ? ago(upkeep.scrubbedAgoMs) : "off",
-    ]];
+    ];
   });
-  return rows.length === 0 ? [] : ["", ...table(COLUMNS, rows, ["LIVE", "DELETED"])];
+  return ["", ...table(COLUMNS, rows, ["LIVE", "DELETED"])];
 }
 
 function oldestTombstone({ tombstonePastGraceMs: pastMs }: Upkeep, isReaping: boolean): string {

@@ -50,5 +50,4 @@ Deno.test("status: the second table tells an unknown, an absent and a switched-o
       "off",
     ],
   );
-  deepEqual(upkeepLines([{ id: "n1", config: clusterConfig({}), keys: 5 }]), [], "a node of 0.6.0");
 });

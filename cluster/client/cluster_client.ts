@@ -14,7 +14,6 @@ import {
   NodeError,
   type PlanFields,
   type Question,
-  tryKvAccess,
   whilePlansAreOutdated,
 } from "../../lib/client/node_requests.ts";
 import { isBelievedAlive } from "../../lib/dynamo/membership/act_refusals.ts";
@@ -22,7 +21,6 @@ import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { KvAccess } from "../../lib/node_api/kv_access.ts";
 import type { NodeApi, NodeStatus, Shape } from "../../lib/node_api/routes.ts";
 import { readSecret } from "../../nodes/system/secret.ts";
 import { asFailure, ClusterError, explain } from "./cluster_error.ts";
@@ -108,15 +106,6 @@ export class ClusterClient {
     const entryOf = async (node: NodeAddress) =>
       [node.id, await this.ask(node, route, question).catch(asFailure)] as const;
     return new Map(await Promise.all(nodes.map(entryOf)));
-  }
-
-  /**
-   * Returns whether the node's `/kv` is open or needs a token, or null if that is unknown. A node
-   * of an older release does not report this, and is probed with a request.
-   */
-  async kvAccess(url: string, { kvAccess }: NodeStatus): Promise<KvAccess | null> {
-    const { timeoutMs, options } = this;
-    return kvAccess ?? await tryKvAccess(url, { timeoutMs }, options.fetch ?? fetch);
   }
 
   /**

@@ -7,6 +7,7 @@
  * name it say so.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { whyTooOld } from "../../lib/health/releases.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
 import { isNodeStatus } from "../../lib/node_api/status.ts";
 import type { ClusterClient } from "./cluster_client.ts";
@@ -91,8 +92,8 @@ export function cutOffFrom({ status }: ReachedMember, { reached }: Members): Nod
 }
 
 /**
- * Returns the status of the node at `url`, or an error that says why there is none. No secret is
- * sent, as the server may not be a node.
+ * Returns the status of the node at `url`, or an error that says why there is none. A node that is
+ * too old counts as having none. No secret is sent, as the server may not be a node.
  */
 export async function statusAt(
   client: ClusterClient,
@@ -103,7 +104,9 @@ export async function statusAt(
     return answer;
   }
   const notNode = `${url} is not a Dynamo node: its /status is not that of a node`;
-  return isNodeStatus(answer) ? answer : new ClusterError("refused", notNode);
+  if (!isNodeStatus(answer)) return new ClusterError("refused", notNode);
+  const tooOld = whyTooOld(url, answer.version);
+  return tooOld === null ? answer : new ClusterError("refused", tooOld);
 }
 
 /**
@@ -151,7 +154,7 @@ function isActive({ memberStatus }: NodeStatus["members"][number]): boolean {
  */
 function isSameCluster(a: NodeStatus, b: NodeStatus): boolean {
   if (a.cluster !== b.cluster) return false;
-  if (a.clusterId !== undefined && a.clusterId === b.clusterId) return true;
+  if (a.clusterId === b.clusterId) return true;
   const disks = a.members.flatMap(({ dataId }) => dataId ?? []);
   return disks.length === 0 || b.members.some(({ dataId = "" }) => disks.includes(dataId));
 }

@@ -7,6 +7,7 @@ import { asFailure } from "./cluster_error.ts";
 import { survey } from "./loss.ts";
 import { findMembers, type Members } from "./members.ts";
 import { judge } from "../../lib/health/findings.ts";
+import { OLDEST_RELEASE } from "../../lib/health/releases.ts";
 
 const IDS = ["n1", "n2", "n3", "n4"];
 const urlOf = (id: string) => `http://${id}.invalid`;
@@ -15,7 +16,9 @@ function statusOf(id: string, memberStatuses: Record<string, "removed"> = {}) {
   return {
     id,
     cluster: "test",
-    version: "0.2.0",
+    clusterId: "first",
+    version: OLDEST_RELEASE,
+    memberStatus: "member",
     ready: true,
     config: { n: 3, r: 2, w: 2, pr: 0, pw: 0 },
     ringVersion: "1",
@@ -88,9 +91,21 @@ Deno.test("members: a node that does not know of its removal is outvoted", async
 
 Deno.test("members: a node of another cluster with the same name is no member", async () => {
   const members = [{ id: "n2", url: urlOf("n2"), dataId: "new", memberStatus: "member" } as const];
-  const { unreached } = await find({ n2: { members } });
+  const n2 = { members, clusterId: "second" };
+  const { unreached } = await find({ n2 });
   assert.match(unreached[0]?.failure.message ?? "", /is a node of another cluster/);
-  await assert.rejects(find({ n2: { members } }, "n1,n2"), /nodes of different clusters/);
+  await assert.rejects(find({ n2 }, "n1,n2"), /nodes of different clusters/);
+});
+
+Deno.test("members: a node that is too old gives no status, and its error has the step", async () => {
+  const step = /n2.invalid runs .* older than .*: stop all nodes, then start them all/;
+  for (const version of [undefined, "0.6.0"]) {
+    const { unreached } = await find({ n2: { version } });
+    assert.deepEqual(unreached.map(({ id }) => id), ["n2"]);
+    assert.match(unreached[0]?.failure.message ?? "", step);
+    await assert.rejects(find({ n2: { version } }, "n2"), step);
+  }
+  assert.deepEqual((await find({ n2: { version: "0.10.0" } })).unreached, []);
 });
 
 Deno.test("members: a server that is no node is named, and gets no secret", async () => {

@@ -31,11 +31,11 @@ export class LiveWork {
       [...this.byProcess.values()].reduce((total, status) => total + count(status), 0);
     this.readings.push({
       atUs: this.nowUs(),
-      messages: sum(({ work }) => work?.messages ?? NaN),
+      messages: sum(({ work }) => work.messages),
       bytes: sum((status) => bytesOf(status, () => true)),
       repairBytes: sum((status) => bytesOf(status, isRepair)),
       hints: sum(({ counters }) => counters.hintsStored),
-      steps: this.nodes.map((node) => sum(({ id, work }) => id === node ? work?.steps ?? NaN : 0)),
+      steps: this.nodes.map((node) => sum(({ id, work }) => id === node ? work.steps : 0)),
       busyUs: [],
     });
   }

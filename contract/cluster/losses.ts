@@ -42,7 +42,14 @@ export function lossByWipe(
   id: NodeId,
 ): Pick<LostRanges, "ranges" | "share"> | null {
   const neverComplete = ring.rangesOf(id).map((range) => ring.range(range).start);
-  const wiped = { ready: true, recovery: { status: "recovering", neverComplete }, peers: {} };
+  const wiped: MemberReport = {
+    ready: true,
+    dataId: "",
+    memberStatus: "member",
+    recovery: { status: "recovering", cause: "replaced", ranges: 0, waitingFor: [], neverComplete },
+    refusesCopies: false,
+    peers: {},
+  };
   // A node that is down counts with its last status, because it still has that disk.
   const before = lossOf(clusterViewOf(ring, nodes, ({ status }) => status));
   const after = lossOf(clusterViewOf(ring, nodes, (node) => node.id === id ? wiped : node.status));

@@ -32,12 +32,11 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "The node is not ready. GET /ready says why." }
       # A node that no peer has called yet, or that no peer can reach, still serves its clients, so
-      # it is excluded here. DynamoWarning reports a node that no peer can reach. "unless" keeps the
-      # rule working for nodes of 0.2.0, which lack that metric.
+      # it is excluded here. DynamoWarning reports a node that no peer can reach.
       - alert: DynamoNoQuorum
         expr: >-
           dynamo_quorum_ready == 0 and dynamo_ready == 1 and dynamo_recovering == 0
-          unless dynamo_quorum_in_reach == 1
+          and dynamo_quorum_in_reach == 0
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "The node reaches too few peers for R and W." }

@@ -18,7 +18,7 @@ export interface NodeReport {
   readonly ready: boolean;
   readonly recovery: { readonly status: string; readonly missing?: readonly { id: NodeId }[] };
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
-  readonly requests: { readonly offered?: number; readonly asReplica?: number };
+  readonly requests: { readonly offered: number; readonly asReplica: number };
   readonly counters: Readonly<Record<"keysTaken" | "rangesAdvanced" | "hintsDelivered", number>>;
   readonly hotKey?: string | null | undefined;
 }
@@ -91,8 +91,8 @@ function sampleOf(reading: Reading, earlier: Reading["reports"]): Omit<Sample, "
   const rates = [...reports].flatMap(([id, now]) => {
     const before = earlier.get(id);
     if (before?.pid !== now.pid || now.uptimeMs <= before.uptimeMs) return [];
-    const rateOf = (count: (report: NodeReport) => number | undefined) =>
-      Math.max(0, (count(now) ?? 0) - (count(before) ?? 0)) * 1_000 /
+    const rateOf = (count: (report: NodeReport) => number) =>
+      Math.max(0, count(now) - count(before)) * 1_000 /
       (now.uptimeMs - before.uptimeMs);
     return [{
       id,

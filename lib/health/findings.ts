@@ -267,6 +267,7 @@ const EVIDENCE: Partial<Record<FindingCode, readonly string[]>> = {
  */
 const SILENCES = {
   "displaced": "has a node of another cluster at its address",
+  "too-old": "is too old for this release",
   "certificate-expired": "has an expired certificate",
   "certificate-not-yet-valid": "has a certificate that is not valid yet",
 } as const;
@@ -280,7 +281,7 @@ function conditions(situation: Situation): Cause[] {
     const report = members.get(id) ?? null;
     if (report === null) return situation.asker.silences?.get(id)?.code ?? "down";
     // A member is behind if it has yet to copy ranges that their other owners have.
-    const { neverComplete = [], ranges = 0 } = report.recovery;
+    const { neverComplete = [], ranges } = report.recovery;
     const isBehind = ranges > 0 || neverComplete.some((start) => !lost.has(start));
     return conditionOf(report) ?? (isBehind ? "recovering" : null);
   };
@@ -314,15 +315,15 @@ function awaitedBy(id: NodeId, { view }: Situation): string {
   );
   const why = mismatched.length === 0
     ? ""
-    : `. ${clauseAbout(mismatched, "has")} the name, but cannot be called, or the disks are from ` +
-      "before and after another restore";
+    : `. ${clauseAbout(mismatched, "has")} the name, but cannot be called`;
   return `${who} come ${why ? "for the restore" : "with --restored"} ${restoring}${why}`;
 }
 
 /** Returns the sentences that say why members do not answer, and whether their peers reach them. */
 function silence(nodes: readonly NodeId[], { view, asker }: Situation): (string | false)[] {
   const reports = [...view.members.values()].flatMap((report) => report ?? []);
-  const heard = nodes.filter((id) => reports.every(({ peers }) => peers[id]?.up === true));
+  const heard = nodes.filter((id) => asker.silences?.get(id)?.code !== "too-old")
+    .filter((id) => reports.every(({ peers }) => peers[id]?.up === true));
   return [
     ...quotes(nodes.flatMap((id) => {
       const reason = asker.silences?.get(id)?.reason;
@@ -336,8 +337,8 @@ function silence(nodes: readonly NodeId[], { view, asker }: Situation): (string 
 
 function progress(nodes: readonly NodeId[], { view }: Situation): string | false {
   const states = nodes.flatMap((id) => view.members.get(id)?.recovery ?? []);
-  const left = states.reduce((sum, { ranges = 0 }) => sum + ranges, 0);
-  const awaited = [...new Set(states.flatMap(({ waitingFor = [] }) => waitingFor))].sort();
+  const left = states.reduce((sum, { ranges }) => sum + ranges, 0);
+  const awaited = [...new Set(states.flatMap(({ waitingFor }) => waitingFor))].sort();
   return sentences(
     left > 0 && `Still to be copied: ${plural(left, "range")}.`,
     awaited.length > 0 && `That waits for ${listed(awaited)}.`,

@@ -12,23 +12,23 @@ import { compareText } from "../dynamo/util/compare.ts";
 import type { WarningCode } from "./warnings.ts";
 
 /**
- * The state that a member reports about itself. Nodes of earlier releases leave out the optional
- * fields.
+ * The state that a member reports about itself. Simulated nodes and the dashboard's pages have
+ * only a part of a node's `/status`, so the other fields are optional.
  */
 export interface MemberReport {
   readonly ready: boolean;
   /** The id of the member's data directory. */
-  readonly dataId?: string | undefined;
+  readonly dataId: string;
   /**
    * The member's status in its own view of the membership. Null if the member has an empty disk,
    * and has not heard from its cluster yet.
    */
-  readonly memberStatus?: MemberStatus | null | undefined;
+  readonly memberStatus: MemberStatus | null;
   readonly recovery: {
     readonly status: string;
-    readonly ranges?: number | undefined;
-    readonly waitingFor?: readonly NodeId[] | undefined;
-    readonly cause?: string | null | undefined;
+    readonly ranges: number;
+    readonly waitingFor: readonly NodeId[];
+    readonly cause: string | null;
     readonly lacksSnapshots?: boolean | undefined;
     readonly restoring?: string | undefined;
     readonly otherSide?: readonly NodeId[] | undefined;
@@ -39,7 +39,7 @@ export interface MemberReport {
   /** The last restore that the member's disk has been through. */
   readonly restore?: { readonly name: string; readonly at?: string | undefined } | undefined;
   /** True while the member's store accepts no new key, not even from other replicas. */
-  readonly refusesCopies?: boolean | undefined;
+  readonly refusesCopies: boolean;
   /**
    * True while another cluster lists this node as a member. That cluster may have keys for which
    * this node would answer "absent".
@@ -248,7 +248,7 @@ export function conditionOf(report: MemberReport | null): Condition | null {
   if (warns("unreachable")) return "unreachable";
   if (report.kvAccess === "withheld" || report.kvAccess === "undecided") return "withheld";
   if (!report.ready || !servesAsMember(report)) return "not-ready";
-  if (report.refusesCopies === true) return "copies-refused";
+  if (report.refusesCopies) return "copies-refused";
   return report.recovery.status === "settled" ? null : "recovering";
 }
 
@@ -257,9 +257,7 @@ export function conditionOf(report: MemberReport | null): Condition | null {
  * list of incomplete ranges proves nothing.
  */
 function servesAsMember(report: MemberReport | null): boolean {
-  if (report === null) return false;
-  const { memberStatus = "member" } = report;
-  return memberStatus === "member" || memberStatus === "leaving";
+  return report?.memberStatus === "member" || report?.memberStatus === "leaving";
 }
 
 /**

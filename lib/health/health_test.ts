@@ -3,7 +3,14 @@ import { findingsOf, isHealthy } from "./findings.ts";
 import { risksOf } from "./risks.ts";
 import { type ClusterView, lossOf, type MemberReport, shortfallWithout } from "./health.ts";
 
-const WELL: MemberReport = { ready: true, recovery: { status: "settled" }, peers: {} };
+const WELL: MemberReport = {
+  ready: true,
+  dataId: "disk",
+  memberStatus: "member",
+  recovery: { status: "settled", cause: null, ranges: 0, waitingFor: [] },
+  refusesCopies: false,
+  peers: {},
+};
 const QUORUMS = { r: 2, w: 2, pr: 0, pw: 0 };
 const ASKER = { config: { ...QUORUMS, n: 3, sloppy: true, antiEntropyIntervalMs: 1_000 } };
 const NO_LOSS = { starts: [], share: 0, waitingFor: [] };
@@ -15,7 +22,9 @@ function viewWith(changes: Changes = {}): ClusterView {
   const members = new Map<string, MemberReport | null>();
   for (const id of ["n1", "n2", "n3", "n4"]) {
     const change = changes[id];
-    if (change !== "removed") members.set(id, change === null ? null : { ...WELL, ...change });
+    if (change === "removed") continue;
+    const recovery = { ...WELL.recovery, ...change?.recovery };
+    members.set(id, change === null ? null : { ...WELL, ...change, recovery });
   }
   const ranges = [
     { start: "a", share: 0.75, primaries: ["n1", "n2", "n3"] },

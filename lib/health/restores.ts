@@ -204,16 +204,15 @@ export function oneSideStep(name: string): string {
 
 /**
  * Returns the step for a restore that waits for members although they have started with its name,
- * or "" if it waits for no such member. Nodes up to 0.5.0 do not report `otherSide`, so for them
- * the step names both possible causes: a broken link, and snapshots that do not match.
+ * or "" if it waits for no such member. The cause is snapshots that do not match if a node reports
+ * `otherSide`, and else a broken link.
  */
 export function mismatchStep(name: string, named: readonly NodeId[], { view }: Situation): string {
   const waiting = [...view.members].filter(([, report]) => report?.recovery.restoring === name);
   if (!waiting.some(([, report]) => report?.recovery.otherSide)) {
     return named.length === 0 ? "" : sentences(
       `Wait a moment, as ${clauseAbout(named, "has")} the name already. If it lasts, fix the`,
-      "network, URL or certificate that the logs name. If they name none, the snapshots are from",
-      `both sides of an earlier restore. ${oneSideStep(name)}`,
+      "network, URL or certificate that the logs name.",
     );
   }
   const sides = Map.groupBy(

@@ -16,6 +16,7 @@ import { quoted } from "../text/command.ts";
 import { listed, wordFor } from "../text/format.ts";
 import { areTombstonesMany } from "./backlog_words.ts";
 import { lackingIn } from "./health.ts";
+import { UPGRADE_STEP } from "./releases.ts";
 import { apartStep, mismatchStep, reuseStep } from "./restores.ts";
 import { sentences, type Situation, storeExport } from "./situation.ts";
 import type { WarningCode } from "./warnings.ts";
@@ -127,9 +128,7 @@ const completeRestore: Step = (_, situation) => {
   const states = nodes.flatMap((id) => members.get(id)?.recovery ?? []);
   // A node with a misspelt name or the wrong disk waits for all other nodes. So the node with
   // the shortest list knows best which members are really missing.
-  const [shortest] = states.toSorted((a, b) =>
-    (a.waitingFor?.length ?? 0) - (b.waitingFor?.length ?? 0)
-  );
+  const [shortest] = states.toSorted((a, b) => a.waitingFor.length - b.waitingFor.length);
   const restoring = shortest?.restoring ?? "";
   const awaited = shortest?.waitingFor ?? [];
   if (awaited.length === 0) return "Wait a moment. If it lasts, all disks are empty, or one fails.";
@@ -188,8 +187,8 @@ function withRestoreAdvice(step: Step): Step {
 function awaitedMembers(situation: Situation): string[] {
   const { view: { ranges, members }, losses: { lost, missing } } = situation;
   const lacks = lackingIn(members);
-  // With N=1, and in releases up to 0.3.0, nodes name no missing disks. The owners of the lost
-  // ranges are used instead.
+  // With N=1, and for ranges that a release up to 0.3.0 has lost, nodes name no missing disks. The
+  // owners of the lost ranges are used instead.
   const named = missing.length > 0
     ? missing.filter(({ id, dataId, removed }) => !removed && members.get(id)?.dataId !== dataId)
     : lost.waitingFor.filter((id) =>
@@ -303,6 +302,7 @@ export const STEPS = {
   "claimed": merge,
   "other-cluster": merge,
   "displaced": merge,
+  "too-old": () => `To go on, ${UPGRADE_STEP}. Replace no disk, and remove no node.`,
   "restoring": completeRestore,
   "ranges-lost": withRestoreAdvice(bringDisksBack),
   "down": unlessRestoring(startAgain),

@@ -5,7 +5,14 @@ import { type MemberReport, shortfallWithout } from "./health.ts";
 import { WARNING_CODES } from "./warnings.ts";
 
 const IDS = ["n1", "n2", "n3", "n4", "n5"];
-const WELL: MemberReport = { ready: true, recovery: { status: "settled" }, peers: {} };
+const WELL: MemberReport = {
+  ready: true,
+  dataId: "disk",
+  memberStatus: "member",
+  recovery: { status: "settled", cause: null, ranges: 0, waitingFor: [] },
+  refusesCopies: false,
+  peers: {},
+};
 const CONFIG = { n: 3, r: 2, w: 2, pr: 0, pw: 0, sloppy: true, antiEntropyIntervalMs: 1_000 };
 const RANGES = IDS.map((start, i) => (
   { start, share: 0.2, primaries: [0, 1, 2].map((step) => IDS[(i + step) % IDS.length]) }
@@ -14,9 +21,13 @@ const RANGES = IDS.map((start, i) => (
 /** Changes to the members' reports, by id. Null means that the member does not answer. */
 type Changes = Record<string, Partial<MemberReport> | null | "removed">;
 
+function wellBut(change: Partial<MemberReport> = {}): MemberReport {
+  return { ...WELL, ...change, recovery: { ...WELL.recovery, ...change.recovery } };
+}
+
 function judged(changes: Changes, asked = {}) {
   const members = IDS.filter((id) => changes[id] !== "removed")
-    .map((id) => [id, changes[id] === null ? null : { ...WELL, ...changes[id] }]);
+    .map((id) => [id, changes[id] === null ? null : wellBut(changes[id])]);
   const view = { ranges: RANGES, members: new Map(members) };
   const asker = { config: CONFIG, ...asked };
   return { view, asker, ...judge(view, asker) };

@@ -72,11 +72,10 @@ export const Written = z.object({
   hints: z.array(z.object({ holder: nodeId, for: nodeId }))
     .describe("The nodes among them that keep it as a hint for another node"),
   found: flag(
-    "Only for a delete without a context: whether its read met a value. Older nodes leave it out",
+    "Only for a delete without a context: whether its read met a value",
   ).exactOptional(),
   siblings: integer(
-    "The number of values that the write has left at its coordinator, if there are several. " +
-      "Older nodes leave it out",
+    "The number of values that the write has left at its coordinator, if there are several",
   ).exactOptional(),
   rangeLost: z.literal(true).describe(
     "Only for a put with replace whose read found no value in a lost range: an old value may " +

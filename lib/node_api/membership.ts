@@ -99,8 +99,9 @@ export const Plan = z.object({
   committed: z.literal(true).optional(),
   lost: z.object({ ranges: integer(), share: number("Their share of the ring, 0 to 1") })
     .describe("Of a forced removal: the ranges whose last owner the node is").optional(),
-  warnings: z.array(text()).describe("What to know before the commit, such as keys with few copies")
-    .optional(),
+  warnings: z.array(text()).describe(
+    "What to know before the commit, such as keys with few copies",
+  ),
 });
 
 export const Transfers = z.object(

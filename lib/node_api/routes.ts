@@ -49,7 +49,7 @@ type Routes = typeof JSON_ROUTES;
 /** For each route, the type of its `answer`, and of its `query` and `body` if it takes them. */
 export type NodeApi = {
   readonly [R in keyof Routes]:
-    & { readonly answer: R extends "GET /status" ? NodeStatus : Shape<Routes[R]["answer"]> }
+    & { readonly answer: Shape<Routes[R]["answer"]> }
     & (R extends keyof Queries ? { readonly query: Readonly<Partial<Queries[R]>> } : unknown)
     & (Routes[R] extends { body: infer B extends SchemaName } ? { readonly body: Sent<B> }
       : unknown);

@@ -113,10 +113,10 @@ export const Status = z.object({
   loss: number("The share of messages to and from peers that --loss loses"),
   keys: integer("The records on its disk, including tombstones"),
   liveKeys: integer("The keys that have a value; null while the node is counting them")
-    .nullable().optional(),
+    .nullable(),
   deletedKeys: integer("The keys that have only tombstones; null while the node is counting them")
-    .nullable().optional(),
-  upkeep: upkeep.optional(),
+    .nullable(),
+  upkeep: upkeep,
   keysMax: number("From this number of keys on, the node refuses new ones").nullable(),
   bytesOnDisk: number().nullable(),
   requests: z.object({
@@ -135,58 +135,48 @@ export const Status = z.object({
   ),
   work: z.object({ steps: number(), messages: number() }).describe(
     "The events that this process has handled, without timers, and the messages of peers among them",
-  ).optional(),
+  ),
   faults: faultSettings.nullable().describe("As in /faults; null without --allow-faults"),
   counters: map(number()) as z.ZodType as z.ZodType<Counters>,
   memory: z.object({ rssBytes: number(), heapUsedBytes: number() }),
   warnings: z.array(text()),
-  warningCodes: z.array(text()).describe("The code of each warning, in the same order").optional(),
+  warningCodes: z.array(text()).describe("The code of each warning, in the same order"),
   warningFiles: z.array(z.object({ code: text(), path: text() })).describe(
     "The absolute paths of the files that warnings are about; empty if the caller may not read keys",
-  ).optional(),
+  ),
   storeFile: text(
     "The store's absolute path; null if it is no file, or the caller may not read keys",
   )
-    .nullable().optional(),
-  clusterId: text("Tells this cluster from others with the same name").optional(),
-  version: text("The version of the node's program").optional(),
-  reapingEra: integer("The era of reaping that it has reached").optional(),
+    .nullable(),
+  clusterId: text("Tells this cluster from others with the same name"),
+  version: text("The version of the node's program"),
+  reapingEra: integer("The era of reaping that it has reached"),
   restore: restore.exactOptional(),
-  movesKeys: flag("Whether `keys` may include ranges that it is receiving or has handed over")
-    .optional(),
-  lostRanges: integer("Its ranges of which no owner has a disk that was ever complete").optional(),
-  refusesCopies: flag("Whether its store refuses new keys, even from other replicas").optional(),
+  movesKeys: flag("Whether `keys` may include ranges that it is receiving or has handed over"),
+  lostRanges: integer("Its ranges of which no owner has a disk that was ever complete"),
+  refusesCopies: flag("Whether its store refuses new keys, even from other replicas"),
   hotKey: text(
     "The key with a quarter or more of its latest requests as a replica; null if there is none, or " +
       "if the caller may not read keys",
-  ).nullable().optional(),
+  ).nullable(),
   kvAccess: oneOf(KV_ACCESS).describe(
     "Whom /kv serves: those with the `token`, or everybody (`open`). On a new disk without a token, " +
       "nobody: no member has answered (`undecided`), or one requires a token (`withheld`)",
-  ).optional(),
-  claimed: flag("Whether a member of another cluster calls it, and that cluster lists it")
-    .optional(),
+  ),
+  claimed: flag("Whether a member of another cluster calls it, and that cluster lists it"),
 });
 
 // These lines fail to compile if a field that `health.ts` reads is renamed here. `health.ts` would
-// otherwise silently treat it as a field that an older node leaves out.
+// otherwise silently treat it as an optional field that is absent.
 Status.shape satisfies Record<keyof MemberReport, z.ZodType>;
 recovery.shape satisfies Record<keyof MemberReport["recovery"], z.ZodType>;
 
-type Optional<T, K extends keyof T> = Omit<T, K> & Partial<Pick<T, K>>;
-
-/** The `/status` answer of a node of this release, in which nearly all fields are present. */
-export type CurrentStatus = Optional<Required<Frozen<z.infer<typeof Status>>>, "restore">;
-
-/** The `/status` answer of a node of any release. Older nodes leave out the optional fields. */
-export interface NodeStatus
-  extends Omit<Optional<Frozen<z.infer<typeof Status>>, "keysMax">, "requests"> {
-  readonly requests: Optional<CurrentStatus["requests"], "offered" | "asReplica">;
-}
+/** The answer to `/status`. */
+export type NodeStatus = Frozen<z.infer<typeof Status>>;
 
 /**
- * Some status fields that every release has. Nested ones are checked loosely, because later
- * releases may add values to them.
+ * Some status fields by which a node is told from another server. Nested ones are checked loosely,
+ * because later releases may add values to them.
  */
 const Recognisable = Status.pick({
   id: true,

@@ -1,6 +1,6 @@
 /** Builds the answer to `GET /status`. */
 import { resolve } from "node:path";
-import type { CurrentStatus } from "../../lib/node_api/status.ts";
+import type { NodeStatus } from "../../lib/node_api/status.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
 import { VERSION } from "../system/version.ts";
 import type { NodeService } from "./node_service.ts";
@@ -9,7 +9,7 @@ import type { NodeService } from "./node_service.ts";
  * Returns the node's status. Unless `namesKeys` is true, it names no key, and its fields for paths
  * are empty.
  */
-export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus {
+export function nodeStatus(node: NodeService, namesKeys: boolean): NodeStatus {
   const { initialConfig, self, boot, replica, options } = node;
   const { keys, bytesOnDisk } = node.store.stats();
   const { requestsInFlight, counters, hints, peers, antiEntropy, keys: counts } = replica.stats();

@@ -37,13 +37,10 @@ Deno.test("the scenario's reader takes link faults within the described bounds, 
   }
 });
 
-onNode.test("the status of an older or a newer node is recognised as one", async ({ send }) => {
+onNode.test("the status of this or a newer node is recognised as one", async ({ send }) => {
   const status = await (await send("/status")).json();
-  const older = { ...status, requests: { inFlight: 0, served: 0, failed: 0 } };
-  const added = ["clusterId", "version", "keysMax", "lostRanges", "refusesCopies", "claimed"];
-  for (const name of added) delete older[name];
   const newer = { ...status, more: 1, recovery: { ...status.recovery, status: "later" } };
-  for (const each of [status, older, newer]) equal(isNodeStatus(each), true);
+  for (const each of [status, newer]) equal(isNodeStatus(each), true);
   for (const other of [null, "ok", { status: "alive" }, { ...status, members: [{ id: "n1" }] }]) {
     equal(isNodeStatus(other), false);
   }

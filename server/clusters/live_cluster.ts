@@ -21,6 +21,7 @@ import { NO_HISTORY } from "../../contract/cluster/cluster_history.ts";
 import { describeFault } from "../../contract/cluster/fault_words.ts";
 import { type ClusterConfig, clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { whyTooOld } from "../../lib/health/releases.ts";
 import type { LaunchOptions, NodeChange } from "../../cluster/launcher/launcher.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { warningsOf } from "../../lib/config/cluster_fits.ts";
@@ -371,6 +372,8 @@ export class LiveCluster {
       if (this.#attached !== null && status.id !== id) {
         throw new Error(`Another node has the address of ${id}`);
       }
+      const tooOld = whyTooOld(id, status.version);
+      if (tooOld !== null) throw new Error(tooOld);
       this.#statuses.set(id, statusOf(status, this.#statuses.get(id)));
       await this.#attached?.learn({ id, url }, status);
       return status.ringVersion;

@@ -10,7 +10,7 @@ export interface KnownStatus {
 
 export function statusOf(answer: StatusAnswer, before: KnownStatus | undefined): KnownStatus {
   const { uptimeMs, keys, bytesOnDisk, requests, memory, hints, peers, warnings } = answer;
-  const { liveKeys = null, deletedKeys = null, keysMax } = answer;
+  const { liveKeys, deletedKeys, keysMax } = answer;
   const counts = { liveKeys, deletedKeys, keysMax };
   const at = Date.now();
   const served = requests.served - (before?.status.requests.served ?? 0);

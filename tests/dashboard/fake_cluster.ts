@@ -14,6 +14,7 @@ import {
 } from "../../cluster/launcher/launcher.ts";
 import { makeInitialConfig } from "../../nodes/config/cluster_config_file.ts";
 import type { LaunchedCluster } from "../../server/clusters/launched_cluster.ts";
+import { VERSION } from "../../nodes/system/version.ts";
 
 type Change = { readonly node: NodeProcess; readonly before: NodeState };
 
@@ -46,11 +47,15 @@ export function fakeNodes(): FakeNodes {
 
 const STATUS = {
   id: "n1",
+  version: VERSION,
   ready: true,
+  memberStatus: "member",
   config: { r: 2, w: 2, pr: 0, pw: 0, sloppy: true },
-  recovery: { status: "settled" },
+  recovery: { status: "settled", cause: null, ranges: 0, waitingFor: [] },
   uptimeMs: 1_000,
   keys: 7,
+  liveKeys: null,
+  deletedKeys: null,
   bytesOnDisk: 4_096,
   requests: { inFlight: 0, served: 3, failed: 0 },
   memory: { rssBytes: 60_000_000, heapUsedBytes: 10_000_000 },

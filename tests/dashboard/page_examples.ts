@@ -89,9 +89,14 @@ export function runOf(run: number, operation: "get" | "put", latencies: number[]
 export function nodeStatus(change: Partial<NodeStatus> = {}): NodeStatus {
   return {
     ready: true,
-    recovery: { status: "settled" },
+    dataId: "disk",
+    memberStatus: "member",
+    refusesCopies: false,
+    recovery: { status: "settled", cause: null, ranges: 0, waitingFor: [] },
     uptimeMs: 1,
     keys: 1,
+    liveKeys: null,
+    deletedKeys: null,
     bytesOnDisk: 1,
     requests: { inFlight: 0, served: 1, failed: 0 },
     memory: { rssBytes: 1, heapUsedBytes: 1 },

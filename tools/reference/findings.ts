@@ -20,6 +20,8 @@ const EXPLANATIONS: Readonly<Record<Code, string>> = {
     "cluster still lists it.",
   "other-cluster": "A member is in contact with a node of [a second cluster](#a-second-cluster).",
   "displaced": "A node of [a second cluster](#a-second-cluster) answers at a member's address.",
+  "too-old": "A member runs a release older than the last one, which nodes and commands " +
+    "[refuse](upgrading.md).",
   "restoring": "A [restore](recovery.md#restore-all-machines-from-snapshots) begins only when " +
     "all members have started with the same `--restored` name.",
   "ranges-lost": "Some ranges are [lost](#lost-ranges-and-ranges-in-doubt): none of their owners " +

@@ -97,7 +97,6 @@ const KEPT: readonly Case[] = [
   ["a delete that a restore has undone", fileOf({ k: DELETED }), { k: FIRST }, RESTORED],
   ["a write whose key was put again after the restore", WRITE, { k: FRESH }, RESTORED],
   ["a reaped delete that a restore has undone", fileOf({}), { k: FIRST }, RESTORED],
-  ["a node of 0.5.0", WRITE, {}, { clusterId: "id", reapingEra: RESTORE_ERA }],
   [
     "a file of 0.2.0",
     fileOf({ k: FIRST }, { clusterId: undefined, reapingEra: undefined }),
@@ -136,12 +135,6 @@ const REPLACED: readonly Case[] = [
     fileOf({ k: FIRST }, { reapingEra: RESTORE_ERA }),
     {},
     { ...RESTORED, reapingEra: RESTORE_ERA + 2_000_000 },
-  ],
-  [
-    "a reaped delete after a restore, on 0.5.0",
-    fileOf({ k: FIRST }, { reapingEra: RESTORE_ERA }),
-    {},
-    { clusterId: "id", reapingEra: RESTORE_ERA + 50_000 },
   ],
   ["another cluster", fileOf({ k: FIRST }, { clusterId: "other", startedAt: ago(0) }), {}, QUIET],
   ["a file that is no export", "text", {}, QUIET],

@@ -93,7 +93,7 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
     const lacking = ring &&
       { missingRanges: rangesAt(ring, reader.gaps), damagedRecords: reader.damaged };
     const statuses = latest.map(({ status }) => status);
-    const firstEra = Math.max(...reached.map(({ status }) => status.reapingEra ?? 0));
+    const firstEra = Math.max(...reached.map(({ status }) => status.reapingEra));
     const mixed = wasRestoredSince(firstEra, statuses) ? [RESTORED_MEANWHILE] : [];
     const graceMs = Math.min(...statuses.map(({ config }) => config.tombstoneGraceMs));
     const hasGaps = reader.damaged.length > 0 || reader.gaps.length > 0;
@@ -120,7 +120,7 @@ function lossWarnings(
 ): string[] {
   const causes = [
     members.some(({ status }) => status.recovery.doubtful) && "ranges are in doubt",
-    members.some(({ status }) => status.warningCodes?.includes("record-lost")) &&
+    members.some(({ status }) => status.warningCodes.includes("record-lost")) &&
     "damaged records were given up",
   ].filter((cause) => cause !== false);
   if (complete && earlier !== undefined && causes.length > 0) {
@@ -142,11 +142,11 @@ function lossWarnings(
  */
 function replacementWarnings(
   head: Head | undefined,
-  clusterId: string | undefined,
+  clusterId: string,
   { out, complete }: ExportFlags,
 ): string[] {
   const earlier = head?.clusterId;
-  if (earlier === undefined || clusterId === undefined || earlier === clusterId) return [];
+  if (earlier === undefined || earlier === clusterId) return [];
   const whose = `an export of the cluster with the id ${earlier}, and this one has ${clusterId}`;
   if (!complete) return [`${out} was ${whose}`];
   throw new ClusterError(

@@ -10,6 +10,7 @@ import { exportCluster, type ExportFlags } from "./export.ts";
 import { ExportReader, ExportText } from "./file_format.ts";
 import { openInput, writeOutput } from "./files.ts";
 import { DOWN, known, record, replacing, ScriptedMembers } from "./members_under_test.ts";
+import { VERSION } from "../../../nodes/system/version.ts";
 
 /**
  * Replaces the process's output streams, signal listeners and exit with fakes that record what
@@ -75,6 +76,9 @@ async function exported(out: string, given: Case = {}) {
     id: "n1",
     cluster: "c",
     clusterId: given.clusterId,
+    version: VERSION,
+    memberStatus: "member",
+    reapingEra: 0,
     ready,
     claimed,
     config: { n: 3, r: 2, w: 2, pr: 0, pw: 0, ...SETTINGS },
@@ -87,6 +91,7 @@ async function exported(out: string, given: Case = {}) {
     peers: {},
     antiEntropy: { ready: true },
     warnings: ["it is claimed"],
+    warningCodes: ["claimed"],
   };
   let asked = 0;
   const access = {

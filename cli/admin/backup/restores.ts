@@ -1,20 +1,13 @@
 /** Works out whether an export was made before or after a cluster's restores from snapshots. */
 import { isChecked, type RestoreReport } from "../../../lib/health/restores.ts";
-import type { NodeStatus } from "../../../lib/node_api/routes.ts";
 import type { Head } from "./file_format.ts";
-
-/** A restore raises the era by at least this much (`lib/dynamo/recovery/restore.ts`). */
-const RESTORE_SKIPS_MIN = 1_000_000;
-/**
- * An era this high proves a restore. A restore sets the era to a time in microseconds, and reaping
- * alone never counts this far.
- */
-const RESTORED_ERA_MIN = 1e12;
 
 /**
  * A cluster's past as a member or a store reports it: its id, its era and its last restore.
  */
-export interface MemberHistory extends Pick<NodeStatus, "clusterId" | "reapingEra"> {
+export interface MemberHistory {
+  readonly clusterId?: string | undefined;
+  readonly reapingEra: number;
   readonly restore?: RestoreReport | undefined;
 }
 
@@ -34,12 +27,7 @@ export function wasRestoredSince(
   era: number | undefined,
   members: readonly MemberHistory[],
 ): boolean {
-  return members.some(({ restore, reapingEra = 0 }) =>
-    restore !== undefined
-      ? restore.era > (era ?? 0)
-      // A node of release 0.5.0 does not report its restores, but the jump of its era shows them.
-      : reapingEra >= Math.max(RESTORED_ERA_MIN, (era ?? 0) + RESTORE_SKIPS_MIN)
-  );
+  return members.some(({ restore }) => restore !== undefined && restore.era > (era ?? 0));
 }
 
 /**

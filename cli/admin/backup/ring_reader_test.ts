@@ -150,8 +150,6 @@ Deno.test("ring reader: a wrong secret ends it, and another node or an old relea
   const withN2 = (answer: ReturnType<Script>) => read(({ id }) => id === "n2" ? answer : {});
   await rejects(withN2({ failure: refusal("unauthorized") }), /unauthorized/);
   deepEqual((await withN2({ node: "n3" })).missed, { n2: "http://n2 is not n2" });
-  const { missed } = await withN2({ failure: refusal("not-found") });
-  deepEqual(missed, { n2: "http://n2 runs a release without export and import: upgrade it" });
 });
 
 Deno.test("ring reader: every position needs a complete owner", async () => {
