@@ -23,7 +23,7 @@ export class ForwardVerdicts {
     if (known !== undefined) return known;
     const { readiness, keyLimit } = this.node;
     const why = readiness.whyRefused("writes", request);
-    // With this code, the sender tries the next owner, whatever its release.
+    // With this code, the sender tries the next owner.
     const verdict = why === null ? keyLimit.refusalOf(request) : refusal("recovering", why);
     this.verdicts.set(requestId, verdict);
     return verdict;

@@ -14,15 +14,13 @@
  * member serves no key. It may be the only trace of a token, and may hold the keys that the token
  * protects. So if a member is `withheld`, this node opens only if another member is open.
  */
-import { tryKvAccess } from "../../lib/client/node_requests.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { KV_ACCESS, type KvAccess } from "../../lib/node_api/kv_access.ts";
-import { post } from "../rpc/http2/post.ts";
 import { askNode, OneShotCallError } from "../rpc/one_shot_call.ts";
 import { type RecordStore, StorageError } from "../storage/storage.ts";
 import type { NodeLog } from "../system/log.ts";
-import { isOtherFounding } from "./node_identity.ts";
+import { isOtherFounding, parseIdentity } from "./node_identity.ts";
 
 /** The name of the store's document that holds the gate's state. */
 export const KV_GATE = "kv-gate";
@@ -54,7 +52,6 @@ export interface GateOptions {
 }
 
 const ASK_AGAIN_MS = 1_000;
-const PROBE_MS = 20_000;
 const WHY_CLOSED: Readonly<Partial<Record<KvAccess, string>>> = {
   undecided: "the node has a new disk and no token, so it serves no key until a member has said " +
     "that the cluster needs none",
@@ -110,7 +107,7 @@ export class KvGate {
   }
 
   /** Records the access that a member reports for itself. Unknown values are ignored. */
-  hear(peer: NodeId, access: unknown): void {
+  hear(peer: NodeId, access: string | null): void {
     const known = KV_ACCESS.find((each) => each === access);
     if (!this.isProvisional || known === undefined || !this.node.peerIds.includes(peer)) return;
     this.answers.set(peer, known);
@@ -165,14 +162,14 @@ export class KvGate {
   /**
    * Asks a member whether it requires a token. Returns its access, or null if it does not answer.
    */
-  private async ask(id: NodeId): Promise<unknown> {
+  private async ask(id: NodeId): Promise<string | null> {
     const { secret, ca, clusterIds } = this.node;
     const url = this.node.urlOf(id) ?? "";
-    const identity = await askNode(url, "identify", { secret, ca }).catch((error) => {
+    const answer = await askNode(url, "identify", { secret, ca }).catch((error) => {
       if (!(error instanceof OneShotCallError)) throw error;
     });
-    if (identity?.["id"] !== id || isOtherFounding(clusterIds, identity["clusterIds"])) return null;
-    if ("kvAccess" in identity) return identity["kvAccess"];
-    return await tryKvAccess(url, { timeoutMs: PROBE_MS }, (to, init) => post(to, init, ca));
+    const identity = parseIdentity(answer);
+    if (identity?.id !== id || isOtherFounding(clusterIds, identity.clusterIds)) return null;
+    return identity.kvAccess;
   }
 }

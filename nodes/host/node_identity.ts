@@ -38,9 +38,9 @@ export interface InitialConfigAnswer {
   readonly membership: MembershipState;
   /**
    * True if the answering node's store has a record. This decides between two clusters with the
-   * same members. Older releases do not send it.
+   * same members.
    */
-  readonly hasKeys?: boolean;
+  readonly hasKeys: boolean;
   /**
    * The name of the restore that the answering node is waiting for. While it waits, it reports era
    * 0, because the restore will replace its era.
@@ -53,7 +53,7 @@ export const INITIAL_CONFIG_ANSWER: g.Guard<InitialConfigAnswer> = g.object({
   // file.
   initialConfig: g.leaf("an object", g.isObject),
   membership: MEMBERSHIP,
-  hasKeys: g.optional(g.BOOLEAN),
+  hasKeys: g.BOOLEAN,
   restoring: g.optional(g.TEXT),
 });
 
@@ -74,22 +74,14 @@ export interface Identity {
   readonly fixedConfig: ReturnType<typeof fixedPart>;
   /** A digest that is equal for all nodes with the same initial configuration. */
   readonly initialConfigId: string;
-  /**
-   * The ids that identify the node's cluster; see {@link clusterIdsOf}. Older releases do not send
-   * them.
-   */
-  readonly clusterIds?: readonly string[];
-  /**
-   * The start positions of the node's ranges that were never complete on its disk. Older releases
-   * do not send them.
-   */
+  /** The ids that identify the node's cluster; see {@link clusterIdsOf}. */
+  readonly clusterIds: readonly string[];
+  /** The starts of the node's ranges that were never complete on its disk; absent if none. */
   readonly neverComplete?: readonly Position[] | undefined;
-  /**
-   * The zone rule of the node's ring. Older releases do not send it, even if their ring has one.
-   */
+  /** The zone rule of the node's ring, if it has one. Release 0.7.0 admits no node without it. */
   readonly zoneRule?: string | undefined;
-  /** The node's access rule for `/kv`; see `kv_gate.ts`. Older releases do not send it. */
-  readonly kvAccess?: string;
+  /** The node's access rule for `/kv`; see `kv_gate.ts`. */
+  readonly kvAccess: string;
 }
 
 const IDENTITY = g.object<Identity>({
@@ -103,10 +95,10 @@ const IDENTITY = g.object<Identity>({
   // The guard checks no details, because the fields are only compared with this node's own.
   fixedConfig: g.leaf("an object", g.isObject),
   initialConfigId: SHORT_TEXT,
-  clusterIds: g.optional(g.list(g.TEXT)),
+  clusterIds: g.list(g.TEXT),
   neverComplete: g.optional(g.list(POSITION)),
   zoneRule: g.optional(g.TEXT),
-  kvAccess: g.optional(g.TEXT),
+  kvAccess: g.TEXT,
 });
 
 /**
@@ -187,33 +179,16 @@ export function initialConfigIdOf({ config, ring }: InitialClusterConfig): strin
 export function clusterIdsOf(
   initialConfig: InitialClusterConfig,
   state?: MembershipState | undefined,
-): string[] {
+): [string, ...string[]] {
   const [first] = initialConfig.members;
   const id = first?.dataId ?? initialConfigIdOf(initialConfig);
   const present = state?.members.find(({ member }) => member.id === first?.id)?.member.dataId;
   return present === undefined || present === id ? [id] : [id, present];
 }
 
-/**
- * True if another node's cluster ids show that its cluster was founded separately. A node that
- * sends no ids is assumed to belong to this cluster.
- */
-export function isOtherFounding(own: readonly string[], theirs: unknown): boolean {
-  return Array.isArray(theirs) && !theirs.some((id) => own.includes(id));
-}
-
-/**
- * Returns the reason to refuse the node `id` if it lacks the cluster's zone rule, and null
- * otherwise. Such a node would look for keys on the wrong owners.
- */
-export function whyLacksZoneRule(
-  { ring }: InitialClusterConfig,
-  id: NodeId,
-  theirs: string | undefined,
-): string | null {
-  if (ring.zoneRule === undefined || theirs === ring.zoneRule) return null;
-  return `'${id}' lacks the zone rule '${ring.zoneRule}', which this cluster was founded with, and ` +
-    "would choose other owners for keys: upgrade it to release 0.3 or later";
+/** True if another node's cluster ids show that its cluster was founded separately. */
+export function isOtherFounding(own: readonly string[], theirs: readonly string[]): boolean {
+  return !theirs.some((id) => own.includes(id));
 }
 
 /** Returns the answer to `identify` as an {@link Identity}, or null if it is malformed. */

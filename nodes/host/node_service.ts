@@ -20,6 +20,7 @@ import type { ContextTokens } from "../codec/context_token.ts";
 import { RpcClient } from "../rpc/client.ts";
 import { KnownValueCaller } from "../rpc/known_values.ts";
 import { envelopeOf } from "../rpc/messages.ts";
+import { greetNode } from "../rpc/one_shot_call.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
 import { RpcServer } from "../rpc/server.ts";
 import type { RecordStore } from "../storage/storage.ts";
@@ -252,14 +253,16 @@ export class NodeService {
   }
 
   /**
-   * True if the cluster has been restored from snapshots, or this node is waiting for such a
-   * restore.
+   * Greets the node at `url` before a join, and returns the reason to refuse it as a peer, or null.
+   * Throws `OneShotCallError` if that node does not answer, or refuses this one.
    */
-  get isRestored(): boolean {
-    return this.replica.membership.timeline > 0 || this.replica.restoring !== null;
+  whyUnfitPeer(url: string): Promise<string | null> {
+    const { initialConfig, boot, contacts, secret, ca } = this;
+    const own = { ...envelopeOf(initialConfig, boot), ...contacts.introduction() };
+    return greetNode(url, own, { secret, ca });
   }
 
-  get clusterIds(): string[] {
+  get clusterIds(): [string, ...string[]] {
     return clusterIdsOf(this.initialConfig, this.replica.durableMembership);
   }
 

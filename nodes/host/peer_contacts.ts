@@ -13,14 +13,21 @@ import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import type { Warning, WarningCode } from "../../lib/health/warnings.ts";
 import type { NodeLog } from "../system/log.ts";
-import type { Envelope, Handshake, Introduction } from "../rpc/messages.ts";
+import { VERSION } from "../system/version.ts";
+import {
+  type Envelope,
+  type Greeting,
+  type Handshake,
+  type Introduction,
+  refuseIntroduction,
+} from "../rpc/messages.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
 import { ADDRESS_CHANGED, STILL_CONNECTING } from "../rpc/peer_caller.ts";
-import { fits, isObject, shown } from "../codec/guards.ts";
+import { fits, shown } from "../codec/guards.ts";
 import { NODE_URL } from "../rpc/membership_guards.ts";
 import { causeOf, refusalIn } from "./call_failures.ts";
 import type { KvGate } from "./kv_gate.ts";
-import { isOtherFounding, whyLacksZoneRule } from "./node_identity.ts";
+import { isOtherFounding } from "./node_identity.ts";
 import { Refusals, type RefusedNode } from "./refusals.ts";
 
 /**
@@ -37,7 +44,6 @@ interface OwnNode extends RefusedNode {
   readonly requiresToken: boolean;
   readonly gate: Pick<KvGate, "reportedAccess" | "hear">;
   readonly tokens: { readonly keys: readonly string[]; learn(keys: unknown): void };
-  readonly isRestored: boolean;
   readonly clusterIds: readonly string[];
   readonly self: { readonly id: NodeId; readonly url: string };
   urlOf(id: NodeId): string | null;
@@ -46,8 +52,8 @@ interface OwnNode extends RefusedNode {
 export interface ContactListener {
   readonly log: Pick<NodeLog, "info" | "warn">;
   /**
-   * Called when a node of another cluster calls this node as one of its members. `url` is the
-   * caller's.
+   * Called when a node that may be of another cluster calls this node as one of its members, and is
+   * refused. `url` is the caller's.
    */
   readonly onStranger?: (url: string) => void;
 }
@@ -115,6 +121,7 @@ export class PeerContacts implements Handshake {
     const { settings } = this;
     const kvAccess = this.node.gate.reportedAccess;
     return {
+      release: VERSION,
       clusterIds,
       url,
       settings,
@@ -130,26 +137,31 @@ export class PeerContacts implements Handshake {
     return { ...tunablePart(config), requiresToken };
   }
 
-  onCaller(envelope: Envelope & Introduction): string | null {
-    const refusal = this.checkCluster(envelope);
-    if (refusal !== null) this.onStranger(envelope);
-    return refusal ?? this.whyTooOld(envelope);
+  onCaller(greeting: Greeting): string | null {
+    const unfit = this.checkIntroduction(greeting);
+    const envelope = greeting as Envelope & Introduction;
+    const refusal = unfit ?? this.checkCluster(envelope);
+    if (refusal === null) return null;
+    if (unfit === null) this.onStranger(envelope);
+    const origin = originOf(greeting);
+    if (origin !== null) this.listener?.onStranger?.(origin);
+    return refusal;
   }
 
-  onCallee(envelope: Envelope & Introduction): string | null {
-    const refusal = this.checkCluster(envelope) ?? this.whyTooOld(envelope);
+  onCallee(greeting: Greeting): string | null {
+    const refusal = this.checkIntroduction(greeting) ??
+      this.checkCluster(greeting as Envelope & Introduction);
     if (refusal !== null) return refusal;
     this.refusals.onAccepted();
-    this.onReached(envelope.sender);
+    this.onReached(greeting.sender);
     return null;
   }
 
-  private whyTooOld({ sender, zoneRule, hasTimelines }: Envelope & Introduction): string | null {
-    if (this.node.isRestored && hasTimelines !== true) {
-      return `'${sender}' knows no --restored, which this cluster was started with: upgrade it to ` +
-        "release 0.5 or later, or stop all nodes and go back together";
-    }
-    return whyLacksZoneRule(this.node.initialConfig, sender, zoneRule);
+  /** Returns why the peer's introduction is refused, or null. A member's refusal is logged at once. */
+  private checkIntroduction(greeting: Greeting): string | null {
+    const refusal = refuseIntroduction(greeting);
+    if (refusal !== null) this.logOnce(greeting.sender, refusal);
+    return refusal;
   }
 
   /** Wraps the caller, so that `PeerContacts` notices when a failing peer answers again. */
@@ -263,20 +275,19 @@ export class PeerContacts implements Handshake {
     const { clusterIds: own, config, self } = this.node;
     if (cluster !== config.cluster || isOtherFounding(own, clusterIds)) {
       return `the nodes belong to different clusters: '${self.id}' to ${own[0]}, and ` +
-        `'${sender}' to ${shown(clusterIds?.[0] ?? cluster)}`;
+        `'${sender}' to ${shown(clusterIds[0] ?? cluster)}`;
     }
     // The sender belongs to this cluster. If it has claimed earlier that this node is a member of
     // another cluster, that claim is out of date.
     this.claims.delete(originOf(envelope) ?? "");
     this.strangers.delete(this.warningOf(envelope));
     this.node.tokens.learn(sealKeys);
-    this.node.gate.hear(sender, kvAccessIn(envelope));
+    this.node.gate.hear(sender, envelope.kvAccess);
     if (this.node.urlOf(sender) !== null) this.compareSettings(sender, settings);
     return null;
   }
 
-  private compareSettings(peer: NodeId, settings: unknown): void {
-    const theirs = isObject(settings) ? settings : {};
+  private compareSettings(peer: NodeId, theirs: Introduction["settings"]): void {
     const differences = Object.entries(this.settings)
       .filter(([name, own]) => name in theirs && theirs[name] !== own)
       .map(([name, own]) => `${name} is ${shown(theirs[name])} there and ${own} here`);
@@ -302,14 +313,12 @@ export class PeerContacts implements Handshake {
   }
 
   private onStranger(stranger: Envelope & Introduction): void {
-    const origin = originOf(stranger);
     const warning = this.warningOf(stranger);
     this.forgetStrangers();
     const isKnown = this.strangers.has(warning);
     if (!isKnown && this.strangers.size >= STRANGERS_MAX) return;
     if (!isKnown) this.listener?.log.warn(warning, { event: "stranger" });
     this.strangers.set(warning, performance.now());
-    if (origin !== null) this.listener?.onStranger?.(origin);
   }
 
   private forgetStrangers(): void {
@@ -349,15 +358,20 @@ export class PeerContacts implements Handshake {
    */
   private logFailure(peer: NodeId): void {
     const contact = this.contactOf(peer);
-    const { failure, failingSinceMs, isDown, logged } = contact;
+    const { failure, failingSinceMs, isDown } = contact;
     const keepsFailing = failingSinceMs !== null &&
       this.node.uptimeMs - failingSinceMs >= FAILING_MS;
     if (failure === null || !(isDown || keepsFailing || refusalIn(failure) !== null)) return;
-    const cause = causeOf(failure);
-    if (logged.has(cause) || !this.node.peerIds.includes(peer)) return;
-    const mayBeStarting = cause === "gone" && !contact.wasReached &&
+    const mayBeStarting = causeOf(failure) === "gone" && !contact.wasReached &&
       this.node.uptimeMs < STARTING_MS;
-    if (mayBeStarting) return;
+    if (!mayBeStarting) this.logOnce(peer, failure);
+  }
+
+  private logOnce(peer: NodeId, failure: string): void {
+    if (!this.node.peerIds.includes(peer)) return;
+    const { logged } = this.contactOf(peer);
+    const cause = causeOf(failure);
+    if (logged.has(cause)) return;
     logged.add(cause);
     this.listener?.log.warn(this.unreachable(peer, failure), { event: "peer-down", peer });
   }
@@ -382,16 +396,6 @@ export class PeerContacts implements Handshake {
   }
 }
 
-/**
- * Returns a peer's access rule for `/kv`. Older releases report only whether they have a token, and
- * 0.1.0 reports nothing.
- */
-function kvAccessIn({ kvAccess, settings }: Introduction): string | undefined {
-  const requiresToken = settings?.["requiresToken"];
-  if (requiresToken === undefined) return kvAccess;
-  return kvAccess ?? (requiresToken ? "token" : "open");
-}
-
-function originOf({ url }: Introduction): string | null {
+function originOf({ url }: Greeting): string | null {
   return fits(NODE_URL, url) ? new URL(url).origin : null;
 }

@@ -1,8 +1,8 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
-import type { Envelope } from "../rpc/messages.ts";
 import { STILL_CONNECTING } from "../rpc/peer_caller.ts";
+import { VERSION } from "../system/version.ts";
 import { PeerContacts } from "./peer_contacts.ts";
 
 function contactsOfN1(uptimeMs = 60_000, ring = {}) {
@@ -26,17 +26,19 @@ function contactsOfN1(uptimeMs = 60_000, ring = {}) {
     contacts.observe({ type: "node-down", peer: "n2" } as Observation);
     contacts.observe({ type: "node-up", peer: "n2" } as Observation);
   };
-  return { node, contacts, lines, failAndBeHeard };
+  const envelope = { protocol: 8, cluster: node.config.cluster, sender: "n2", incarnation: 1 };
+  const greeting = (changes = {}) => ({ ...envelope, ...contacts.introduction(), ...changes });
+  return { node, contacts, lines, failAndBeHeard, greeting };
 }
 
 Deno.test("a peer that is heard of but refuses connections is not reached again", () => {
-  const { contacts, lines, failAndBeHeard } = contactsOfN1();
+  const { contacts, lines, failAndBeHeard, greeting } = contactsOfN1();
   for (let i = 0; i < 3; i++) failAndBeHeard("connection refused");
   deepEqual(textsOf(contacts), []);
   contacts.observe({ type: "call-failed", to: "n2", reason: "connection refused" } as Observation);
   const warning = "'n2' cannot be reached at http://b: connection refused";
   deepEqual([lines, textsOf(contacts)], [[warning], [warning]]);
-  contacts.onCallee({ cluster: clusterConfig().cluster, sender: "n2" } as Envelope);
+  contacts.onCallee(greeting());
   deepEqual([lines, textsOf(contacts)], [[warning, "'n2' is reached again"], []]);
 });
 
@@ -88,9 +90,9 @@ Deno.test("a peer that counts as up is logged once all calls to it keep failing"
 });
 
 Deno.test("a member that serves keys without the token is warned of", () => {
-  const { contacts } = contactsOfN1();
+  const { contacts, greeting } = contactsOfN1();
   const settings = { ...contacts.introduction().settings, requiresToken: false };
-  contacts.onCaller({ protocol: 8, cluster: "dynamo", sender: "n2", incarnation: 1, settings });
+  contacts.onCaller(greeting({ settings }));
   match(
     textsOf(contacts).join(),
     /'n2' has other settings: requiresToken is false there and true here/,
@@ -126,10 +128,9 @@ Deno.test("a claim holds while the node has no peers and the members keep callin
 });
 
 Deno.test("a node with peers is claimed until its claimants are of its cluster, or silent", () => {
-  const { node, contacts } = contactsOfN1();
+  const { node, contacts, greeting } = contactsOfN1();
   const call = (sender: string, clusterId: string) => {
-    const envelope = { protocol: 8, cluster: "dynamo", sender, incarnation: 1 };
-    contacts.onCaller({ ...envelope, url: `http://${sender}`, clusterIds: [clusterId] });
+    contacts.onCaller(greeting({ sender, url: `http://${sender}`, clusterIds: [clusterId] }));
   };
   for (const sender of ["n2", "n3"]) {
     call(sender, "second");
@@ -146,25 +147,35 @@ Deno.test("a node with peers is claimed until its claimants are of its cluster, 
   equal(contacts.isClaimed, false);
 });
 
-Deno.test("contacts: a cluster with a zone rule refuses a node that lacks it, in both directions", () => {
-  const old = { protocol: 8, cluster: clusterConfig().cluster, sender: "n2", incarnation: 1 };
-  equal(contactsOfN1().contacts.onCaller(old), null);
+Deno.test("a peer that is too old is refused in both directions, and logged once", () => {
+  for (const old of [{ release: undefined, hasTimelines: undefined }, { release: "0.6.9" }]) {
+    for (const first of ["onCaller", "onCallee"] as const) {
+      const { contacts, lines, greeting } = contactsOfN1();
+      const refusal = contacts[first](greeting(old)) ?? "";
+      match(refusal, /^'n2' runs .* older than .*: stop all nodes, then start them all/);
+      deepEqual(lines, [`'n2' cannot be reached at http://b: ${refusal}`]);
+      equal(contacts.onCaller(greeting(old)), refusal);
+      equal(contacts.onCallee(greeting(old)), refusal);
+      equal(lines.length, 1);
+    }
+  }
+});
+
+Deno.test("0.7.0, which names no release, and later releases are accepted", () => {
+  const { contacts, greeting } = contactsOfN1();
+  for (const release of [undefined, VERSION, "0.10.0", "10.0.0-rc.1"]) {
+    equal(contacts.onCaller(greeting({ release })), null);
+    equal(contacts.onCallee(greeting({ release })), null);
+  }
+  match(contacts.onCaller(greeting({ clusterIds: undefined })) ?? "", /envelope's clusterIds/);
+});
+
+Deno.test("a node names its release, and sends what 0.7.0 requires of its peers", () => {
   const { contacts } = contactsOfN1(60_000, { zoneRule: "rounds" });
-  match(contacts.onCaller(old), /'n2' lacks the zone rule 'rounds'.*upgrade it/);
-  match(contacts.onCallee(old), /'n2' lacks the zone rule 'rounds'/);
-  deepEqual(textsOf(contacts), [], "it is no node of another cluster");
-  equal(contacts.onCaller({ ...old, ...contacts.introduction() }), null);
+  const { release, zoneRule, hasTimelines } = contacts.introduction();
+  deepEqual([release, zoneRule, hasTimelines], [VERSION, "rounds", true]);
 });
 
 function textsOf(contacts) {
   return contacts.warnings.map(({ text }) => text);
 }
-
-Deno.test("contacts: a restored cluster refuses a release that names no timeline", () => {
-  const old = { protocol: 8, cluster: clusterConfig().cluster, sender: "n2", incarnation: 1 };
-  const { node, contacts } = contactsOfN1();
-  node.isRestored = true;
-  match(contacts.onCaller(old), /'n2' knows no --restored/);
-  match(contacts.onCallee(old), /'n2' knows no --restored/);
-  equal(contacts.onCaller({ ...old, ...contacts.introduction() }), null);
-});

@@ -17,7 +17,6 @@ import type { NodeLog } from "../system/log.ts";
  */
 interface OwnNode {
   readonly self: { readonly id: NodeId; readonly url: string };
-  readonly config: { readonly gossipIntervalMs: number };
   readonly secret: string | null;
   readonly ca: string | undefined;
   readonly uptimeMs: number;
@@ -102,7 +101,7 @@ export class Reachability {
   }
 
   private async ask(peer: NodeId): Promise<Failure[]> {
-    const { secret, ca, self: { id, url }, config } = this.node;
+    const { secret, ca, self: { id, url } } = this.node;
     const options = { secret, ca, stepMs: ANSWER_MS, params: { id, url } };
     try {
       const { failure } = await askNode(this.node.urlOf(peer) ?? "", "call-back", options);
@@ -110,9 +109,6 @@ export class Reachability {
       if (failure === null) this.onReached();
     } catch (error) {
       if (!(error instanceof OneShotCallError)) throw error;
-      // Assume that the node is reachable. A peer of an older release does not know `call-back`,
-      // and without gossip it may never call by itself.
-      if (error.isUnknownMethod && config.gossipIntervalMs === 0) this.onReached();
     }
     return [];
   }

@@ -19,7 +19,7 @@ export interface RefusedNode {
   readonly caller: PeerCaller;
 }
 
-/** A call that changes nothing, and that every release answers. */
+/** A call that changes nothing. */
 const PROBE = { method: "gossip.states", states: [] } as const;
 const ASK_AGAIN_MS = 500;
 /** A refusal that has not been repeated for this long stops no write. The peer may be cut off. */

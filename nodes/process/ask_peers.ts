@@ -2,6 +2,7 @@
 import { SETTLED } from "../../lib/dynamo/types/boot.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { MAY_BE_TOO_OLD } from "../../lib/health/releases.ts";
 import {
   type Identity,
   INITIAL_CONFIG_ANSWER,
@@ -36,14 +37,14 @@ export async function askCluster(url: string, credentials: Credentials): Promise
   try {
     const answer: unknown = await askNode(url, "initial-config", credentials);
     const invalid = validate(INITIAL_CONFIG_ANSWER, answer, "the answer");
-    if (invalid !== null) return { kind: "refused", url, reason: invalid };
+    if (invalid !== null) return { kind: "refused", url, reason: `${invalid}. ${MAY_BE_TOO_OLD}` };
     const { initialConfig, membership, hasKeys, restoring } = answer as InitialConfigAnswer;
     return {
       kind: "cluster",
       url,
       initialConfig: parseInitialConfig(JSON.stringify(initialConfig), url),
       state: membership,
-      ...hasKeys !== undefined && { hasKeys },
+      hasKeys,
       ...restoring !== undefined && { restoring },
     };
   } catch (error) {

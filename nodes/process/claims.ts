@@ -61,7 +61,7 @@ export function reactToClaim(facts: ClaimFacts, id: NodeId): Reaction {
     // forth, the larger cluster wins. Of two clusters with the same members, one with keys wins
     // over one without.
     const givesWay = own.entries().length < theirs.entries().length ||
-      (answer.hasKeys === true && !mayPeersHaveKeys(facts));
+      (answer.hasKeys && !mayPeersHaveKeys(facts));
     if (facts.isEmpty && isPart && givesWay && own.isActive(id)) return "start-over";
   }
   return isAlone ? "refuse-clients" : "report";
@@ -72,9 +72,7 @@ export function reactToClaim(facts: ClaimFacts, id: NodeId): Reaction {
  * unless it reports that it has none, or belongs to another cluster.
  */
 function mayPeersHaveKeys({ disk, peers }: ClaimFacts): boolean {
-  return peers.some((peer) =>
-    peer.kind !== "cluster" || (belongsTo(disk, peer) && peer.hasKeys !== false)
-  );
+  return peers.some((peer) => peer.kind !== "cluster" || (belongsTo(disk, peer) && peer.hasKeys));
 }
 
 /**

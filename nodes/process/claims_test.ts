@@ -97,14 +97,13 @@ Deno.test("each claimed node reacts as the table says", () => {
 
 Deno.test("of two clusters of one size, only one without keys gives way, to one with keys", () => {
   const [own, theirs] = [cluster("own", 2), cluster("old", 2)];
-  const peer = (view: typeof own, hasKeys?: boolean): PeerAnswer[] => [
+  const peer = (view: typeof own, hasKeys: boolean): PeerAnswer[] => [
     { kind: "cluster", url: at(2), ...view, hasKeys },
   ];
   const table: [Case, string][] = [
     [{ peers: peer(own, false) }, "start-over"],
     [{ peers: peer(theirs, true) }, "start-over"],
     [{ peers: peer(own, true) }, "report"],
-    [{ peers: peer(own) }, "report"],
     [{ peers: [{ kind: "silent", url: at(2), reason: "down" }] }, "report"],
     [{ peers: peer(own, false), hasKeys: false }, "report"],
     [{ peers: peer(own, false), holdsWrites: true }, "report"],

@@ -38,8 +38,8 @@ export type PeerAnswer = ClusterAnswer | NoCluster;
 export type ClusterAnswer = ClusterView & {
   readonly kind: "cluster";
   readonly url: string;
-  /** True if the answering node's store has a record. Older releases do not report this. */
-  readonly hasKeys?: boolean | undefined;
+  /** True if the answering node's store has a record. */
+  readonly hasKeys: boolean;
   /** The name of the restore that the answering node is waiting for. */
   readonly restoring?: string;
 };
@@ -194,7 +194,7 @@ export function mayLearnFrom(
   const members = flags.peers?.filter((peer) => own.peers.includes(peer.id)) ?? [];
   const isMember = members.length === 0 || members.some((peer) => peer.url === url);
   const isSamePast = disk.fixed === null || timelineOf(state) === own.timeline;
-  return isMember && (hasKeys === false || (restoring === name && isSamePast));
+  return isMember && (!hasKeys || (restoring === name && isSamePast));
 }
 
 /**

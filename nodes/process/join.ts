@@ -17,7 +17,7 @@ import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
 import type { JoinAttributes } from "../host/service_options.ts";
 import { post } from "../rpc/http2/post.ts";
 import { isWrongServer } from "../rpc/http2/request.ts";
-import { askNode, lastCallMs } from "../rpc/one_shot_call.ts";
+import { askNode, lastCallMs, OneShotCallError } from "../rpc/one_shot_call.ts";
 import { askCluster } from "./ask_peers.ts";
 import { membershipIn } from "./cluster_choice.ts";
 import type { NodeLog, RunningNode } from "./node.ts";
@@ -139,8 +139,8 @@ async function planAndCommit(
       isServerWrong = isWrongServer(error);
       throw error;
     });
-  // Allow for a slow link: this request, and the member's call back to this node, each take about
-  // as long as the last call did.
+  // Allow for a slow link: this request, and the member's two calls back to this node, each take
+  // about as long as the last call did.
   const timeoutMs = CHANGE_TIMEOUT_MS + 4 * lastCallMs(join);
   const ask = (body: NodeApi["POST /membership/join"]["body"]) =>
     askRoute(join, "POST /membership/join", { body, secret, timeoutMs }, send);
@@ -148,17 +148,26 @@ async function planAndCommit(
     if (isNew("plan")) {
       log.info(`joining the cluster of ${join} as '${id}' at ${fields.url}: ${describe(plan)}`);
     }
-    for (const warning of plan.warnings ?? []) if (isNew(warning)) log.warn(warning);
+    for (const warning of plan.warnings) if (isNew(warning)) log.warn(warning);
   };
   if (service.memberStatus === "member") return true;
   try {
     await whilePlansAreOutdated(async () => {
       const plan = await ask({ plan: true, ...fields });
+      const unfit = await service.whyUnfitPeer(join);
+      if (unfit !== null) throw new JoinError(`Cannot join through ${via}: ${unfit}`);
       onPlan(plan);
       await ask({ planId: plan.planId });
     });
     return true;
   } catch (error) {
+    if (error instanceof OneShotCallError) {
+      if (error.isRefusal) throw new JoinError(`Cannot join through ${via}: ${error.message}`);
+      if (isNew("greeting")) {
+        log.warn(`waiting for ${via}, which does not answer: ${error.message}`);
+      }
+      return false;
+    }
     if (!(error instanceof NodeError)) throw error;
     // An earlier commit took effect, but its answer was lost.
     if (error.message.endsWith(`is a member already, at ${fields.url}`)) return true;
@@ -184,7 +193,7 @@ function temporaryCause(error: NodeError): string | null {
   if (message.endsWith("which is not a member itself")) return "is not a member";
   // On a busy machine, the member's call to this node can time out.
   if (/no answer within \d+ ms$/.test(message)) return "has no answer from this node";
-  // A new machine or pod can start before DNS knows its name. Older releases report "getaddrinfo".
+  // A new machine or pod can start before DNS knows its name.
   if (/the host \S+ was not found$|getaddrinfo/.test(message)) {
     return "cannot resolve this node's name yet";
   }

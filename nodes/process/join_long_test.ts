@@ -33,7 +33,7 @@ const broken = () =>
  */
 async function joinWith(
   answers: (() => Response)[],
-  { ca = CERT, memberStatus = "member" as MemberStatus | null } = {},
+  { ca = CERT, memberStatus = "member" as MemberStatus | null, unfit = null as string | null } = {},
 ): Promise<string[]> {
   let onStatus = () => {};
   const service = {
@@ -42,6 +42,7 @@ async function joinWith(
     secret: "secret",
     ca,
     memberStatus: null as MemberStatus | null,
+    whyUnfitPeer: () => Promise.resolve(unfit),
     onMemberStatus: (listener: () => void) => (onStatus = listener, () => {}),
   };
   const options = { hostname: "127.0.0.1", port: 0, cert: CERT, key: KEY, onListen: () => {} };
@@ -106,6 +107,7 @@ Deno.test("a lasting refusal ends the admission", async () => {
   await isRefused(joinWith([taken, plan]), /does not admit 'n2'.*a member already/);
   await isRefused(joinWith([() => problem("unauthorized", "wrong secret"), plan]), /wrong secret/);
   await isRefused(joinWith([notMember, plan], { memberStatus: "left" }), /no longer a member/);
+  await isRefused(joinWith([plan, plan], { unfit: "it is too old" }), /through .*: it is too old/);
   await isRefused(joinWith([plan], { ca: OTHER_CERT }), /certificate/);
 });
 

@@ -10,9 +10,7 @@ import { ID } from "../codec/record_guards.ts";
 import { NODE_URL } from "../rpc/membership_guards.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
 
-/**
- * A member that has called a node without a cluster. A member of release 0.1 does not send its URL.
- */
+/** A member that has called a node without a cluster. `url` is absent if it named no valid one. */
 export interface Caller {
   readonly id: NodeId;
   readonly url?: string;

@@ -46,8 +46,7 @@ export type StopPace = "planned" | "prompt";
 const IDLE_EXPIRED_MS = CLIENT_IDLE_MS + 500;
 /**
  * A stopping node stops lingering (step 5) when no client has asked for keys for this long. The
- * time for a prompt stop is shorter than the Retry-After for which a refused client of any release
- * stays away.
+ * time for a prompt stop is shorter than the Retry-After for which a refused client stays away.
  */
 const QUIET_MS: Readonly<Record<StopPace, number>> = { planned: IDLE_EXPIRED_MS, prompt: 500 };
 /**

@@ -2,7 +2,7 @@
 import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
 import type { MemberEntry } from "../../lib/dynamo/membership/membership_state.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
-import { type Identity, initialConfigIdOf } from "../host/node_identity.ts";
+import { clusterIdsOf, type Identity, initialConfigIdOf } from "../host/node_identity.ts";
 import { FORMAT1_DEFAULTS } from "../storage/migration/format1_cluster.ts";
 import { belongsTo, type PeerAnswer, type StartFacts } from "./cluster_choice.ts";
 import { makeInitialConfig } from "../config/cluster_config_file.ts";
@@ -61,7 +61,13 @@ const state = { members: [N2], tokens: [], registers: [] };
 const FOUNDER = "--id n1 --port 1 --n 2";
 const lone = after(FOUNDER, empty("first"));
 const founder: DiskMemory = { ...lone, membership: { state, marks: [] } };
-const ours = { kind: "cluster", url: at(9), initialConfig: lone.initialConfig!, state } as const;
+const ours = {
+  kind: "cluster",
+  url: at(9),
+  initialConfig: lone.initialConfig!,
+  state,
+  hasKeys: true,
+} as const;
 const joined = after(`--id n2 --port 2 --join ${at(9)}`, empty("second"), { answer: ours });
 const elsewhere = after("--id n7 --port 7 --n 2", empty("foreign")).initialConfig!;
 const JOIN = `--join ${at(9)}`;
@@ -353,6 +359,7 @@ Deno.test("a member on a new disk is refused while a twin of its cluster answers
     id: "n2",
     fixedConfig: joined.fixed?.config,
     initialConfigId: initialConfigIdOf(ours.initialConfig),
+    clusterIds: clusterIdsOf(ours.initialConfig),
   } as Identity;
   match(refused(args, empty("new"), { answer: ours, occupant: twin }), /is a member already/);
   for (const occupant of [{ ...twin, id: "n3" }, { ...twin, clusterIds: ["other"] }]) {

@@ -11,9 +11,8 @@ import { problem } from "../http/problems.ts";
 import { plainMessage } from "../rpc/attachments.ts";
 import { slowestConnectionMs } from "../rpc/http2/steps.ts";
 import {
-  type Envelope,
   ENVELOPE_HEADER,
-  type Introduction,
+  type Greeting,
   JSON_LINES,
   parseEnvelope,
   refuseEnvelope,
@@ -124,11 +123,10 @@ export async function openWaitingServer(
     }
     const why = server.whyNoFounding();
     const message = why === null ? NO_CLUSTER : `the node is ${why}`;
-    // Nest the description of an undecided node, so that a founder of an older release does not
-    // take it for a candidate.
+    // Nest the description of an undecided node, so that a founder does not take it for a candidate.
     const data = why === null ? server.candidate : { undecided: server.candidate };
     return respondWithMessages(body, (_, send) => {
-      // This error code makes a node of any release retry if it is joining through this node.
+      // This error code makes a node retry if it is joining through this node.
       const error = { code: RpcCode.overloaded, message, data };
       send(plainMessage(JSON.stringify({ jsonrpc: "2.0", id: 1, error })));
     });
@@ -148,7 +146,7 @@ export async function openWaitingServer(
  * founding a cluster.
  */
 function callerIn(given: unknown, id: NodeId, flags: NodeFlags): Caller | null {
-  const envelope = given as Envelope & Introduction;
+  const envelope = given as Greeting;
   if (refuseEnvelope(given, String(envelope?.cluster)) !== null) return null;
   const { sender, to = id, cluster, url } = envelope;
   // Do not record a node in `--peers`, which is asked anyway. It may lose its disk after its call,

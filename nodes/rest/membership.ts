@@ -4,7 +4,7 @@
  * changed since. All requests need the cluster's secret.
  *
  * Before a join is planned, the new node is called at its address. It must accept the cluster's
- * secret and have the same initial configuration, and it reports its own id.
+ * secret, have the same initial configuration, and not be too old. It reports its own id.
  */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Member } from "../../lib/dynamo/types/ids.ts";
@@ -13,14 +13,10 @@ import type {
   MembershipPlan,
   Newcomer,
 } from "../../lib/dynamo/types/membership_plan.ts";
+import { MAY_BE_TOO_OLD } from "../../lib/health/releases.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
 import { copyWarnings } from "../host/fitness.ts";
-import {
-  type Identity,
-  initialConfigDifference,
-  parseIdentity,
-  whyLacksZoneRule,
-} from "../host/node_identity.ts";
+import { type Identity, initialConfigDifference, parseIdentity } from "../host/node_identity.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { isLoopback } from "../http/access.ts";
 import { ProblemError, problemOf } from "../http/problems.ts";
@@ -237,8 +233,11 @@ async function identifyNewNode(
   if (difference !== null) {
     throw refuse(`it is a node of another cluster, for ${difference}`);
   }
-  const lack = whyLacksZoneRule(service.initialConfig, identity.id, identity.zoneRule);
-  if (lack !== null) throw refuse(lack);
+  const unfit = await service.whyUnfitPeer(url).catch((error) => {
+    if (!(error instanceof OneShotCallError)) throw error;
+    return error.message;
+  });
+  if (unfit !== null) throw refuse(unfit);
   const knownZone = zone ?? identity.zone ?? replaced?.zone;
   const member = {
     id: identity.id,
@@ -257,7 +256,7 @@ async function identityAt(
 ): Promise<Identity> {
   try {
     const identity = parseIdentity(await askNode(url, "identify", { secret, ca }));
-    if (identity === null) throw refuse("its answer is not a node's");
+    if (identity === null) throw refuse(`its answer is not a node's. ${MAY_BE_TOO_OLD}`);
     return identity;
   } catch (error) {
     if (!(error instanceof OneShotCallError)) throw error;

@@ -3,6 +3,7 @@ import type { Boot } from "../../lib/dynamo/types/boot.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
+import { MAY_BE_TOO_OLD } from "../../lib/health/releases.ts";
 import { type Message, parseMessage } from "./attachments.ts";
 import {
   type Envelope,
@@ -174,7 +175,7 @@ export function readReply(message: Message): { id: number | null; answer: CallAn
 
 function readResult(result: unknown): CallAnswer {
   const invalid = validateReply(result);
-  if (invalid !== null) return failed(`the reply is malformed: ${invalid}`);
+  if (invalid !== null) return failed(`the reply is malformed: ${invalid}. ${MAY_BE_TOO_OLD}`);
   return { kind: "reply", reply: result as PeerReply };
 }
 

@@ -285,7 +285,7 @@ Deno.test("the error of an envelope tells a string from a number and from nothin
   equal(errorWith({ protocol: "8" }), "the protocol version must be 8: it is '8'");
   equal(errorWith({ cluster: undefined }), "the cluster must be 'c': it is missing");
   equal(
-    errorWith({ hasTimelines: "no" }),
-    "the envelope's hasTimelines must be true or absent: it is a string of length 2",
+    errorWith({ incarnation: "no" }),
+    "the envelope's incarnation must be a whole number: it is a string of length 2",
   );
 });

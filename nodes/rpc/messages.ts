@@ -16,6 +16,7 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import type { Version } from "../../lib/dynamo/versions/versions.ts";
+import { whyTooOld } from "../../lib/health/releases.ts";
 import { isLargeValue } from "../codec/decoded_values.ts";
 import { type Message, plainMessage, withoutLargeValues } from "./attachments.ts";
 import type { PutRequest } from "./peer_caller.ts";
@@ -44,8 +45,7 @@ export const RPC_BYTES_MAX = 80 * 1_048_576;
 /**
  * The reserved JSON-RPC id of the error that a stopping node sends on each peer's stream. The peer
  * then sends no more calls on that stream, but still gets all answers. So no call is in flight when
- * the connection closes. Unlike HTTP/2's GOAWAY, this signal passes through proxies. Earlier
- * releases ignore it.
+ * the connection closes. Unlike HTTP/2's GOAWAY, this signal passes through proxies.
  */
 export const STOPPING_ID = 0;
 
@@ -74,48 +74,67 @@ export interface Envelope {
   readonly to?: NodeId;
 }
 
-/**
- * What a node adds to a stream's envelope about itself. All is optional, as older nodes send none.
- */
+/** What a node adds to a stream's envelope about itself. */
 export interface Introduction {
+  /** The sender's release. Release 0.7.0 names none. */
+  readonly release?: string;
   /** The ids that identify the founding of the sender's cluster. See `clusterIdsOf`. */
-  readonly clusterIds?: readonly string[];
+  readonly clusterIds: readonly string[];
   /** The URL at which the sender can be reached. */
-  readonly url?: string;
+  readonly url: string;
   /** The sender's values of the cluster settings that can be tuned. */
-  readonly settings?: Readonly<Record<string, unknown>>;
+  readonly settings: Readonly<Record<string, unknown>>;
   /** The sender's keys for verifying context tokens, including those of earlier secrets. */
-  readonly sealKeys?: readonly string[];
-  /** The rule by which the sender spreads owners over zones, if its cluster has one. */
-  readonly zoneRule?: string | undefined;
+  readonly sealKeys: readonly string[];
   /** Which clients the sender serves at `/kv`, as a `KvAccess`. See `host/kv_gate.ts`. */
-  readonly kvAccess?: string;
-  /** Set if the sender names its timeline in its calls. See `recovery/timelines.ts`. */
+  readonly kvAccess: string;
+  /** The zone rule of the sender's ring, if it has one. Release 0.7.0 refuses a peer without it. */
+  readonly zoneRule?: string | undefined;
+  /** In a restored cluster, release 0.7.0 refuses a peer that does not send this. */
   readonly hasTimelines?: true;
 }
 
-const ENVELOPE = g.object<Envelope & Introduction>({
+const ENVELOPE = g.object<Envelope>({
   protocol: g.COUNT,
   cluster: g.TEXT,
   sender: ID,
   incarnation: g.leaf("a whole number", Number.isSafeInteger),
   to: g.optional(g.TEXT),
-  clusterIds: g.optional(g.list(g.TEXT)),
-  url: g.optional(g.TEXT),
-  settings: g.optional(g.ANY_OBJECT),
-  sealKeys: g.optional(g.list(g.TEXT)),
+});
+
+const INTRODUCTION = g.object<Introduction>({
+  release: g.optional(g.TEXT),
+  clusterIds: g.list(g.TEXT),
+  url: g.TEXT,
+  settings: g.ANY_OBJECT,
+  sealKeys: g.list(g.TEXT),
+  kvAccess: g.TEXT,
   zoneRule: g.optional(g.TEXT),
-  kvAccess: g.optional(g.TEXT),
   hasTimelines: g.FLAG,
 });
 
+/** A stream's envelope, whose introduction has not been checked yet. */
+export type Greeting = Envelope & { readonly [Name in keyof Introduction]?: unknown };
+
+/**
+ * Returns the reason to refuse a peer that is too old, or whose introduction is malformed; null if
+ * the greeting has a valid {@link Introduction}.
+ */
+export function refuseIntroduction(greeting: Greeting): string | null {
+  // A peer that names no release counts as 0.7.0 if it sends `hasTimelines`. Releases 0.5.0 and
+  // 0.6.0 do that too, and are noticed only when one of their replies lacks a field.
+  const { sender, hasTimelines, release = hasTimelines === true ? "0.7.0" : null } = greeting;
+  const invalid = g.validate(INTRODUCTION, greeting, "envelope");
+  return whyTooOld(`'${sender}'`, release) ?? (invalid && `the envelope's ${invalid}`);
+}
+
 /** Introduces this node when a stream opens, and decides whether to accept the other node. */
 export interface Handshake {
-  introduction(): Introduction;
+  introduction(): Partial<Introduction>;
   /** Checks a node that is opening a stream to this one. Returns why it is refused, or null. */
-  onCaller(envelope: Envelope & Introduction): string | null;
+  onCaller(greeting: Greeting): string | null;
   /** Checks a node that has accepted this node's stream. Returns why not to use it, or null. */
-  onCallee(envelope: Envelope & Introduction): string | null;
+  onCallee(greeting: Greeting): string | null;
 }
 
 /** A handshake that adds nothing to the envelope, and accepts every node. */

@@ -7,8 +7,14 @@
  * next call waits longer.
  */
 import { plainMessage } from "./attachments.ts";
-import { RpcCode } from "./messages.ts";
-import { RpcSession } from "./session.ts";
+import {
+  type Greeting,
+  parseEnvelope,
+  refuseEnvelope,
+  refuseIntroduction,
+  RpcCode,
+} from "./messages.ts";
+import { RpcSession, type SessionOptions } from "./session.ts";
 import { isObject } from "../codec/guards.ts";
 
 /** The time limit for each step of a call. Twice the duration of the last call is added to it. */
@@ -21,7 +27,7 @@ const lastCalls = new Map<string, number>();
 /** The URLs that have a timed-out call still running. Each URL has at most one such call. */
 const late = new Set<string>();
 
-interface OneShotCallOptions {
+interface OneShotCallOptions extends Pick<SessionOptions, "envelope" | "validateEnvelope"> {
   readonly secret: string | null;
   /** Certificates to trust in addition to the system's, as PEM text. */
   readonly ca?: string | undefined;
@@ -48,7 +54,6 @@ export class OneShotCallError extends Error {
     message: string,
     readonly isRefusal: boolean,
     readonly data?: unknown,
-    readonly isUnknownMethod: boolean = false,
   ) {
     super(message);
   }
@@ -59,11 +64,29 @@ export class OneShotCallError extends Error {
  */
 export async function askNode(
   url: string,
-  method: "initial-config" | "identify" | "call-back",
+  method: "initial-config" | "identify" | "call-back" | "ping",
   options: OneShotCallOptions,
 ): Promise<Record<string, unknown>> {
   const call = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params: options.params });
   return resultIn(await answerTo(call, url, options));
+}
+
+/**
+ * Exchanges introductions with the node at the URL, as at the start of a stream. Returns the reason
+ * to refuse that node, or null. Throws {@link OneShotCallError} on failure.
+ */
+export async function greetNode(
+  url: string,
+  own: Greeting,
+  options: OneShotCallOptions,
+): Promise<string | null> {
+  let theirs: unknown;
+  const validateEnvelope = (header: string | undefined): null => {
+    theirs = parseEnvelope(header);
+    return null;
+  };
+  await askNode(url, "ping", { ...options, envelope: JSON.stringify(own), validateEnvelope });
+  return refuseEnvelope(theirs, own.cluster)?.message ?? refuseIntroduction(theirs as Greeting);
 }
 
 /** Returns how long the last call to this URL took, without its name lookup; 0 if unanswered. */
@@ -72,12 +95,12 @@ export function lastCallMs(url: string): number {
 }
 
 function answerTo(call: string, url: string, options: OneShotCallOptions): Promise<string> {
-  const { secret, ca, timeoutMs, stepMs = STEP_MS } = options;
+  const { timeoutMs, stepMs = STEP_MS } = options;
   const limitMs = timeoutMs ?? Math.round(stepMs + 2 * lastCallMs(url));
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   let isLate = false;
   const session: RpcSession = new RpcSession(
-    { url, secret, ca },
+    { ...options, url },
     {
       onWritable: () => session.write([plainMessage(call)]),
       onMessage: ({ text }) => {
@@ -99,7 +122,7 @@ function answerTo(call: string, url: string, options: OneShotCallOptions): Promi
       timer = setTimeout(check, leftMs);
       return;
     }
-    // Do not change the end of this text: joining nodes of earlier releases match on it.
+    // Do not change the end of this text: a joining node matches on it (`process/join.ts`).
     const reason = `waiting for the ${session.steps.current}: no answer within ${limitMs} ms`;
     reject(new OneShotCallError(reason, false));
     if (timeoutMs === undefined) lastCalls.delete(url);
@@ -123,12 +146,7 @@ function resultIn(answer: string): Record<string, unknown> {
   if (isObject(error)) {
     const message = String(error["message"]).slice(0, 500);
     const { code, data } = error;
-    throw new OneShotCallError(
-      message,
-      code !== RpcCode.overloaded,
-      data,
-      code === RpcCode.unknownMethod,
-    );
+    throw new OneShotCallError(message, code !== RpcCode.overloaded, data);
   }
   if (!isObject(result)) throw new OneShotCallError("the answer has no result", true);
   return result;

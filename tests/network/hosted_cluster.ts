@@ -113,14 +113,14 @@ export class HostedCluster {
   }
 
   /**
-   * Sends the signal to a node, and kills the node if it still runs after `graceMs`. Resolves with
-   * its exit code.
+   * Sends the signal to a node, and kills the node if it still runs after `PATIENCE_MS`. Resolves
+   * with its exit code.
    */
-  async end(id: string, signal: "SIGTERM" | "SIGKILL", graceMs = PATIENCE_MS): Promise<number> {
+  async end(id: string, signal: "SIGTERM" | "SIGKILL"): Promise<number> {
     const child = this.running.get(id) as Deno.ChildProcess;
     this.running.delete(id);
     child.kill(signal);
-    const timer = setTimeout(() => child.kill("SIGKILL"), graceMs);
+    const timer = setTimeout(() => child.kill("SIGKILL"), PATIENCE_MS);
     return (await child.status.finally(() => clearTimeout(timer))).code;
   }
 

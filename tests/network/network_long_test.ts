@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
-import { withRelease } from "../released/released.ts";
+import { LATEST, withRelease } from "../released/released.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { PROJECT } from "../support/sources.ts";
 import { whyNoHosts } from "./hosts.ts";
@@ -22,7 +22,7 @@ Deno.test({
   name: "five hosts lose no write through an upgrade, new secrets, cuts, a new disk and a move",
   ignore: obstacle !== null,
   fn: () =>
-    withRelease("04a3087", (release) =>
+    withRelease(LATEST, (release) =>
       withDirectory(async (directory) => {
         const story = join(PROJECT, "tests", "network", "story.ts");
         const programs = [join(release, "cli", "node.ts"), await nodeProgram()];

@@ -1,6 +1,6 @@
 /**
  * A script that takes a cluster through faults and changes. `network_long_test.ts` runs it in a
- * network namespace, with the node programs of release 04a3087 and of this version as arguments.
+ * network namespace, with the node programs of the last release and of this version as arguments.
  * Meanwhile clients keep adding elements to sets, and a ledger records each outcome.
  */
 import assert from "node:assert/strict";
@@ -19,11 +19,6 @@ const NEW_SECRET = "the-new-secret";
 const CONTEXT = "x-dynamo-context";
 const CLIENTS = 3;
 const KEYS = 64;
-/**
- * How long a released node may take to stop before it is killed. Release 04a3087 would wait two
- * minutes for a TLS handshake in progress.
- */
-const RELEASED_STOP_MS = 5_000;
 const ADDRESSES = Array.from({ length: 9 }, (_, i) => `10.77.0.${i + 1}`);
 
 await makeBridge();
@@ -64,8 +59,8 @@ async function put(id: string, key: string, body: string, headers = {}): Promise
 }
 
 /**
- * Founds the cluster with the released program. That release has no `--peers`, so n1 starts alone
- * and the others join.
+ * Founds the cluster with the released program: n1 starts alone, and the others join. So each node's
+ * upgrade is also its first start with `--peers`.
  */
 async function foundWithRelease(): Promise<void> {
   five.write({ "secret-file": OLD_SECRET, ...oldTls });
@@ -97,7 +92,7 @@ function startLoad(): () => Promise<void> {
 
 async function upgrade(): Promise<void> {
   for (const id of five.ids) {
-    await five.end(id, "SIGTERM", RELEASED_STOP_MS);
+    await five.end(id, "SIGTERM");
     await untilMoreWrites();
     await start(five, id);
     await five.untilHealthy();
@@ -197,7 +192,7 @@ async function copyAndCompare(): Promise<void> {
 }
 
 try {
-  await step("five nodes of 04a3087 form a cluster", foundWithRelease);
+  await step("five nodes of the last release form a cluster", foundWithRelease);
   const early = await put("n1", "early", "first");
   const endLoad = startLoad();
   await step("a rolling upgrade to one command line", upgrade);
@@ -207,10 +202,13 @@ try {
   await step("a disk is replaced", () => replaceDisk("n2"));
   await step("an address changes", () => changeAddress("n4", ADDRESSES[5] as string));
   await endLoad();
-  await step("all are healthy, and take a context of 04a3087 and the old secret", async () => {
-    for (const id of five.ids) await put(id, "early", id, { [CONTEXT]: early });
-    await five.admin("status");
-  });
+  await step(
+    "all are healthy, and take a context of the last release and the old secret",
+    async () => {
+      for (const id of five.ids) await put(id, "early", id, { [CONTEXT]: early });
+      await five.admin("status");
+    },
+  );
   await step("three other nodes found a cluster with one command line", foundThree);
   await step("export and import: no write is lost, and both hold the same", copyAndCompare);
 } catch (error) {

@@ -43,7 +43,7 @@ export class FailedDisk {
     ) {
       conversations.end(id);
       // A write that a peer has forwarded is refused with the code `overloaded`, on which a
-      // forwarder of any release tries the next owner.
+      // forwarder tries the next owner.
       const why = refusal("overloaded", `The disk of ${self} is full or fails`);
       writes.passOn({ ...put.request, context: put.context }, put.startedAt, origin, why);
     } else writes.onChangeFailed(id, error);
