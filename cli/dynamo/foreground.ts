@@ -37,8 +37,8 @@ export async function runInForeground(
   // A closing terminal also sends SIGHUP, and the program must not outlive its terminal.
   const ignoresHangup = reloadsOnHangup && !isatty(0) && !IS_WINDOWS && existsSync(SHELL);
   const command: Command = ignoresHangup ? [...IGNORE_HANGUP, ...given] : given;
-  // Windows and Deno have no `execve`. As the first process of a container, Deno would crash on a
-  // signal that it does not listen for, because the kernel does not let such a signal end it.
+  // Windows and Deno have no `execve`. The first process of a container must stay, because the
+  // kernel drops the signals that it does not listen for: SIGTERM would not end a simulation.
   if (IS_WINDOWS || process.execve === undefined || process.pid === 1) {
     return await runAsChild(command, env, ignoresHangup);
   }

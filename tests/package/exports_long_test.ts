@@ -70,6 +70,8 @@ async function refusesForgeries(project: string): Promise<void> {
         project,
         runtime,
         `${IMPORT_CLIENT}
+        import tls from "node:tls";
+        tls.DEFAULT_ECDH_CURVE = "X25519"; // The server knows no other key exchange.
         const options = ${JSON.stringify({ nodes: [url], ca: ca.cert })};
         await new DynamoClient(options).put("key", "value");`,
       );

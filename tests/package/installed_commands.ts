@@ -87,12 +87,14 @@ async function waitsForReader({ cwd, files }: Installed, node: string): Promise<
 function startsUnderReloads({ start }: Installed): Promise<void> {
   return whileRunning(start("node", "--id", "solo", "--port", "0"), async (task) => {
     await until("Deno runs", () => Deno.readLinkSync(`/proc/${task.pid}/exe`).endsWith("/deno"));
-    const reloads = setInterval(() => Deno.kill(task.pid, "SIGHUP"), 2);
-    await task.untilOutput(/"ready":true/).finally(() => clearInterval(reloads));
+    await until("the node is ready", () => {
+      Deno.kill(task.pid, "SIGHUP");
+      return task.stdout().includes('"ready":true');
+    });
   });
 }
 
-/** Runs the command as the first process of a container. SIGTERM must end it without a crash. */
+/** Runs the command as the first process of a container. SIGTERM must end it. */
 function endsAsFirstProcess({ cwd, files }: Installed): Promise<void> {
   const childOf = (pid: number) => +Deno.readTextFileSync(`/proc/${pid}/task/${pid}/children`);
   const args = ["-rpf", join(files, "dist", "dynamo.js"), "simulate", "--ops", "1000000"];
