@@ -27,7 +27,7 @@ jobs:
           fetch-depth: 0 # The long tests take releases from the history.
           persist-credentials: false
       # Debian's Go is too old for tools/porcupine.
-      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+      - uses: actions/setup-go@d8cbb8045d7f43706b9177cceb36c1f91a6644d5 # v7.1.0
         with:
           go-version-file: tools/porcupine/go.mod
           cache: false
