@@ -245,6 +245,25 @@ stories(
   ],
 );
 
+stories("releases", PLAIN, (it) => it.startAll(), [
+  "a member reports a release that is too old",
+  async (it) => {
+    const status = { ...await (await it.call("n3", "/status")).json(), version: "0.6.0" };
+    await it.stop("n3");
+    it.proxy = Deno.serve(
+      { hostname: "127.0.0.1", port: it.port("n3"), onListen() {} },
+      ({ url }) =>
+        url.endsWith("/status") ? Response.json(status) : Response.json({}, { status: 503 }),
+    );
+    it.proxy.unref();
+  },
+  ["too-old n3", /stop all nodes, then start them all/, async (it) => {
+    await it.stop(...ALL);
+    await it.proxy.shutdown();
+    await it.startAll();
+  }],
+]);
+
 stories(
   "second clusters",
   PLAIN,
@@ -259,7 +278,7 @@ stories(
         async ({ url }) => {
           const answer = await it.call("n1", new URL(url).pathname);
           const text = (await answer.text()).replaceAll(it.url("n1"), it.url("n5"));
-          return new Response(text.replace('"warningCodes"', '"unused"'), answer);
+          return new Response(text.replaceAll(/"keys-[a-z-]+"/g, '"later"'), answer);
         },
       );
       it.proxy.unref();

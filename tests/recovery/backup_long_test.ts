@@ -5,7 +5,7 @@ import { Access } from "../../cli/admin/access.ts";
 import { OwnerClient } from "../../cli/admin/backup/owner_client.ts";
 import { RingReader } from "../../cli/admin/backup/ring_reader.ts";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
-import { NodeError, type Question } from "../../lib/client/node_requests.ts";
+import type { Question } from "../../lib/client/node_requests.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import { type Version, versioning } from "../../lib/dynamo/versions/versions.ts";
 import type { KeyVersions, RecordPage } from "../../nodes/backup/messages.ts";
@@ -196,15 +196,14 @@ Deno.test("backup: replicas that differ or fail", async (t) => {
       deepEqual(records.find(({ key }) => key === "key-0")?.siblings, siblings);
     });
 
-    await t.step("a member that fails half-way, or lacks the route, is named", async () => {
-      const error = { code: "not-found", message: "", status: 404 };
-      const lacking = new ClusterError("failed", "", new NodeError({ definite: true, error }));
+    await t.step("a member that fails half-way is named", async () => {
+      const failure = new ClusterError("failed", "it has failed");
       const { records, missed } = await readAll(
         cluster,
-        (id, ask) => id === first ? Promise.reject(lacking) : ask(),
+        (id, ask) => id === first ? Promise.reject(failure) : ask(),
       );
       deepEqual([keysOf(records), [...missed.keys()]], [keysOf(MANY), [first]]);
-      match(missed.get(first) ?? "", /a release without export/);
+      match(missed.get(first) ?? "", /it has failed/);
     });
 
     await t.step("a damaged record needs another owner's copy", async () => {

@@ -1,14 +1,10 @@
 /** Tests how an operator brings keys back with the `admin` command, on a real cluster. */
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { join } from "node:path";
-import { Access } from "../../cli/admin/access.ts";
 import { ExportReader, ExportText } from "../../cli/admin/backup/file_format.ts";
-import { OwnerClient } from "../../cli/admin/backup/owner_client.ts";
-import { ClusterError } from "../../cluster/client/cluster_error.ts";
 import { ClusterView } from "../../cluster/client/cluster_view.ts";
 import type { RunningCluster } from "../../cluster/launcher/launcher.ts";
 import { DynamoClient } from "../../lib/client/client.ts";
-import { NodeError } from "../../lib/client/node_requests.ts";
 import { CounterWriter, SetWriter } from "../../lib/client/writers.ts";
 import { withCluster, withDirectory } from "../support/live_cluster.ts";
 import { until } from "../support/until.ts";
@@ -127,25 +123,6 @@ Deno.test("restore: keys that were deleted or changed by mistake", (t) =>
           equal(contextOf(await get(url, ODD_KEY)), contextOf(image));
         },
       );
-
-      await t.step("a node without the route for lookups gives the same versions", async () => {
-        const access = new Access({ url: [url], secretFile: cluster.secretFile, timeout: 30_000 });
-        const error = { code: "not-found", message: "", status: 404 };
-        const lacking = new ClusterError("unfit", "", new NodeError({ definite: true, error }));
-        const ask: Access["ask"] = (node, route, question) =>
-          route === "POST /backup/lookup"
-            ? Promise.reject(lacking)
-            : access.ask(node, route, question);
-        await remove(url, "same");
-        const records = ["cart", "same", "never", ODD_KEY].map((key) => ({ key, siblings: [] }));
-        const [present, released] = await Promise.all(
-          [access, { ask, timeoutMs: access.timeoutMs }].map(async (asker) =>
-            new OwnerClient(asker, await access.members(), "dvv").read(records)
-          ),
-        );
-        deepEqual(released, present);
-        deepEqual(present?.map(({ ofOwners }) => ofOwners.flat().length), [6, 3, 0, 3]);
-      });
 
       await t.step("an old file is warned of", async () => {
         const aged = async (hours: number) => {
