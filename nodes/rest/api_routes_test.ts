@@ -177,13 +177,15 @@ async function askPeers(ask: Ask): Promise<void> {
   await ask("POST /rpc", "", headers);
 }
 
-async function askMembership(ask: Ask): Promise<void> {
+async function askMembership(ask: Ask, { service }: TestNode): Promise<void> {
   const asked = await ask("POST /rpc", '{"jsonrpc":"2.0","id":1,"method":"identify","params":{}}');
   const line = (await asked.text()).replace('"id":"n1"', '"id":"n4"')
     .replace(/"dataId":"[^"]+"/, '"dataId":"of-n4"');
   // This fake server answers like a node of the cluster that may join.
+  const greeting = { ...JSON.parse(line).result.envelope, ...service.contacts.introduction() };
+  const headers = { "content-type": JSON_LINES, [ENVELOPE_HEADER]: JSON.stringify(greeting) };
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, () => {
-    return new Response(line, { headers: { "content-type": JSON_LINES } });
+    return new Response(line, { headers });
   });
   const url = `http://127.0.0.1:${server.addr.port}`;
   const acts = { join: { url }, leave: { node: "n2" }, remove: { node: "n2" } };
