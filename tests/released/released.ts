@@ -12,6 +12,7 @@ export const RELEASES = [
   "56d213ac",
   "86f67dd0",
   "d7b13b00",
+  "69dd93d1",
 ] as const;
 export type Release = typeof RELEASES[number];
 export const LATEST = RELEASES.at(-1) as Release;
