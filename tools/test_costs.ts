@@ -78,6 +78,7 @@ export const LONGEST: readonly string[] = [
   "tests/laboratory/workbench_page_long_test.ts",
   "tests/deploy/deploy_long_test.ts",
   "tests/package/exports_long_test.ts",
+  "tests/package/old_runtimes_long_test.ts",
   "cli/bench_release_test.ts",
   "cli/soak_long_test.ts",
   // CPU-bound files that take about 40 s of CPU time or more.
