@@ -116,7 +116,7 @@ export const Status = z.object({
     .nullable(),
   deletedKeys: integer("The keys that have only tombstones; null while the node is counting them")
     .nullable(),
-  upkeep: upkeep,
+  upkeep,
   keysMax: number("From this number of keys on, the node refuses new ones").nullable(),
   bytesOnDisk: number().nullable(),
   requests: z.object({

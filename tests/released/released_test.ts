@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { OLDEST_RELEASE } from "../../lib/health/releases.ts";
 import { FIXTURES, LATEST, RELEASES, shareOf } from "./released.ts";
 import { storesOf } from "./released_data.ts";
+import { readJson } from "./released_fixtures.ts";
 
 Deno.test("releases: every recorded release is listed, and every listed one is recorded", () => {
   const recorded = [...Deno.readDirSync(FIXTURES)].map(({ name }) => name);
@@ -15,4 +17,8 @@ Deno.test("releases: test:long takes the oldest and the newest, and test:release
   }
   assert.ok(storesOf("long").includes(LATEST));
   assert.deepEqual([...storesOf("long"), ...storesOf("release")].toSorted(), RELEASES.toSorted());
+});
+
+Deno.test("releases: the oldest release that nodes accept is the last one", () => {
+  assert.equal(OLDEST_RELEASE, readJson(FIXTURES, LATEST, "scenario.json").release);
 });
