@@ -26,7 +26,7 @@ import { untilSettled } from "../client/membership_watch.ts";
 import { makeInitialConfig, NODES_DEFAULT } from "../../nodes/config/cluster_config_file.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
 import type { NodeListeners } from "../launcher/supervised_node.ts";
-import { HandStartedNode, runByHand } from "./hand_started_node.ts";
+import { HandStartedNode } from "./hand_started_node.ts";
 
 const FOUNDER = "n1";
 const JOINS_MS_MAX = 120_000;
@@ -197,12 +197,9 @@ export class HandStartedCluster {
   }
 
   private async foundAlone(config: ClusterConfig): Promise<void> {
-    const { options, settingFlags: flags } = this;
+    const { weights, zones } = this.options;
     const founder = this.addMember(this.program);
-    const known = await flagsKnownBy(this.program);
-    const hasFlagsForAll = options.weights === undefined && options.zones === undefined &&
-      flags.every((word) => !word.startsWith("--") || known.includes(word));
-    if (hasFlagsForAll) this.founderFlags = flags;
+    if (weights === undefined && zones === undefined) this.founderFlags = this.settingFlags;
     else await this.writeInitialConfig(config, founder);
     await this.start(founder);
   }
@@ -213,11 +210,7 @@ export class HandStartedCluster {
     // This is the seed from which a node started with flags draws its ring, so a separate cluster
     // started with flags gets the same ring.
     const random = SeededRandom.from(`${config.cluster}/${id}`).child("ring");
-    const drawn = makeInitialRing([member], config, random);
-    // Another version may not know the zone rule, so a cluster that it creates must not record that
-    // rule.
-    const { zoneRule: _, ...ruleless } = drawn;
-    const ring = this.options.program === undefined ? drawn : ruleless;
+    const ring = makeInitialRing([member], config, random);
     const initialConfig: InitialClusterConfig = { config, members: [{ ...member, url }], ring };
     await Deno.writeTextFile(this.directory.initialConfigFile, JSON.stringify(initialConfig));
   }
@@ -254,13 +247,4 @@ function flagsOf(settings: object): string[] {
     if (value === undefined) return [];
     return value === true ? [flag] : [flag, `${value}`];
   });
-}
-
-/**
- * Returns the flags in a node program's help. Another version may lack the flags for some settings.
- */
-async function flagsKnownBy(program: string): Promise<string[]> {
-  const args = [...runByHand(program), "--help"];
-  const { stdout } = await new Deno.Command(Deno.execPath(), { args, stdin: "null" }).output();
-  return new TextDecoder().decode(stdout).match(/--[a-z-]+/g) ?? [];
 }

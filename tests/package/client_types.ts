@@ -11,7 +11,7 @@ const CLIENTS = `import { DynamoClient, resolveSet as resolve } from "dynamo-sim
   const plain = new DynamoClient({ nodes });
   let client = new DynamoClient({ nodes, resolve: ([first]) => first.text() });`;
 
-/** Uses of the client that compile with 0.5.0, and so must keep compiling. */
+/** Uses of the client that compile with the last release, and so must keep compiling. */
 export const RELEASED_USES = `${CLIENTS}
   const read = await client.get("k");
   if (read.outcome === "ok" && read.found === "siblings") read.siblings[0].text();
