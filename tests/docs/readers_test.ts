@@ -51,8 +51,9 @@ const FOR_CONTRIBUTORS = [
 const CORE_WORDS =
   "eras?|epochs?|life|lives|boots?|incarnations?|actors?|fence[sd]?|registers?|slots?";
 
-/** A field of the export format, a model of Elle, and a certificate's life. */
-const OTHER_USES = /`\[actor, counter\]`|sorted by actor|rw-register|third\s+of\s+its\s+life/g;
+/** Fields of the export format and of a node's API, a model of Elle, and a certificate's life. */
+const OTHER_USES =
+  /`\[actor, counter\]`|`registers`|sorted by actor|rw-register|third\s+of\s+its\s+life/g;
 
 Deno.test("docs: pages for users have none of the core's words, and name no checker or mutant", () => {
   // Names of one word, such as `bounds`, are ordinary words too.

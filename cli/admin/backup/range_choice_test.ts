@@ -16,7 +16,8 @@ function chosen(recoveries, isOutdated = false) {
     .map(([key, primaries]) => ({ start: positionOf(key), share: 1 / 3, primaries }));
   const members = new Map(["n1", "n2", "n3", "n4"].map((id) => {
     const recovery = { status: "settled", ...recoveries[id] };
-    return [id, recoveries[id] === null ? null : { ready: true, peers: {}, recovery }];
+    const report = { ready: true, memberStatus: "member", peers: {}, recovery };
+    return [id, recoveries[id] === null ? null : report];
   }));
   const choice = new RangeChoice({ ranges, members }, {}, isOutdated);
   const keys = [WRAPPED, A, B, C].filter((key) => choice.takes(key));
