@@ -1,12 +1,11 @@
 /**
  * A minimal gRPC connection over cleartext HTTP/2 (RFC 9113), with many unary calls at a time.
  *
- * The load generator should cost little compared with the server, and `node:http2` takes several
- * times the CPU time for a call. This client keeps only the status of each answer, and as many of
- * its bytes as the caller asks for.
+ * The load generator shares the CPU with the server that it measures, so it must cost little. With
+ * 64 calls at a time, `node:http2` takes five times the CPU time for a call (Deno 2.9.11). This
+ * client keeps only the status of each answer, and as many of its bytes as the caller asks for.
  */
 import { Buffer } from "node:buffer";
-import { INITIAL_WINDOW_BYTES } from "../../nodes/rpc/http2/frame_writer.ts";
 import {
   contentOf,
   Flag,
@@ -18,8 +17,8 @@ import {
   readUint31,
   writeFrame,
   writeUint32,
-} from "../../nodes/rpc/http2/frames.ts";
-import { decodeHeaders, encodeHeaders } from "../../nodes/rpc/http2/hpack.ts";
+} from "./http2/frames.ts";
+import { decodeHeaders, encodeHeaders } from "./http2/hpack.ts";
 
 interface GrpcResponse {
   /** The gRPC error as text, or null if the status is OK. */
@@ -49,6 +48,8 @@ const INITIAL_WINDOW_SETTING = 4;
  * does not support, and makes stream windows so large that no answer fills them.
  */
 const SETTINGS = Uint8Array.of(0, 1, 0, 0, 0, 0, 0, INITIAL_WINDOW_SETTING, 64, 0, 0, 0);
+/** The size in bytes of each flow-control window, until the receiver changes it. */
+const INITIAL_WINDOW_BYTES = 65_535;
 const WINDOW_BYTES = 16 * 1_048_576;
 /**
  * The size of the prefix of each gRPC message: one byte for the compression flag, and four for the

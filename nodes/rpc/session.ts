@@ -6,8 +6,7 @@ import { Buffer } from "node:buffer";
 import { isTransientStatus } from "../../lib/client/results.ts";
 import { PROBLEM_TYPE_PREFIX } from "../../lib/node_api/problem_kinds.ts";
 import { type Message, MessageReader, piecesOf } from "./attachments.ts";
-import type { HeaderMap } from "./http2/hpack.ts";
-import { Http2Request, isWrongServer } from "./http2/request.ts";
+import { type HeaderMap, Http2Request, isWrongServer } from "./http2/request.ts";
 import type { Steps } from "./http2/steps.ts";
 import { ENVELOPE_HEADER, JSON_LINES, RPC_BYTES_MAX, RPC_PATH, RpcCode } from "./messages.ts";
 
@@ -40,10 +39,6 @@ interface SessionListener {
 }
 
 const HTTP_OK = 200;
-/**
- * With this many bytes unsent, further calls stay queued in the link, where they count as unsent.
- */
-const WAITING_BYTES_MAX = 65_536;
 /** The most bytes of an HTTP error's body that are kept, to read its reason from. */
 const REFUSAL_BYTES_MAX = 65_536;
 
@@ -62,7 +57,6 @@ export class RpcSession {
   private readonly messages = new MessageReader(RPC_BYTES_MAX, (message) => {
     if (this.state !== "ended") this.listener.onMessage(message);
   });
-  private isFull = false;
   private status = 0;
   private refusal = Buffer.alloc(0);
   private closingReason: string | null = null;
@@ -79,7 +73,7 @@ export class RpcSession {
       { url: new URL(RPC_PATH, url), ca, headers },
       {
         onOpen: () => this.onOpen(),
-        onWritten: () => this.onWritten(),
+        onDrain: () => this.onDrain(),
         onResponse: (status, headers) => this.onResponse(status, headers),
         onData: (data) => this.onData(data),
         onGoAway: () => this.close("the peer is shutting down"),
@@ -95,14 +89,14 @@ export class RpcSession {
     return this.request.steps;
   }
 
+  /** While this is false, further calls stay queued in the link, where they count as unsent. */
   get isWritable(): boolean {
-    return this.state === "open" && !this.isFull;
+    return this.state === "open" && !this.request.isFull;
   }
 
   /** Sends messages. It may be called only while {@link isWritable} is true. */
   write(messages: readonly Message[]): void {
     this.request.write(piecesOf(messages));
-    this.isFull = this.request.waitingBytes >= WAITING_BYTES_MAX;
   }
 
   /** Ends the session at once, and fails all calls in progress on it. */
@@ -122,9 +116,7 @@ export class RpcSession {
     this.listener.onWritable();
   }
 
-  private onWritten(): void {
-    if (!this.isFull || this.request.waitingBytes >= WAITING_BYTES_MAX) return;
-    this.isFull = false;
+  private onDrain(): void {
     if (this.state === "open") this.listener.onWritable();
   }
 

@@ -4,15 +4,12 @@
  * through a proxy.
  */
 import { Buffer } from "node:buffer";
-import { Http2Error } from "./frames.ts";
-import { Http2Request } from "./request.ts";
+import { Http2Error, Http2Request } from "./request.ts";
 
 /**
  * The limit on an answer. The largest one, a plan that lists every moving range, is far smaller.
  */
 const ANSWER_BYTES_MAX = 64 * 1_048_576;
-/** Every answer is labelled as JSON, because the HPACK decoder drops the real Content-Type. */
-const JSON_HEADERS = { "content-type": "application/json" };
 
 /**
  * Makes a POST as `fetch` would. `ca` has PEM certificates to trust in addition to the system's.
@@ -28,20 +25,24 @@ export async function post(
   const pieces: Uint8Array[] = [];
   let answerBytes = 0;
   let status = 0;
+  let type = "";
   const options = { url: new URL(url), ca, headers: new Map(new Headers(headers)) };
   const request: Http2Request = new Http2Request(options, {
     onOpen: () => {
       request.write([bytes]);
       request.endBody();
     },
-    onWritten: () => {},
-    onResponse: (given) => status = given,
+    onDrain: () => {},
+    onResponse: (given, headers) => {
+      status = given;
+      type = headers.get("content-type") ?? "";
+    },
     onData: (data) => {
       answerBytes += data.length;
       if (answerBytes > ANSWER_BYTES_MAX) {
         throw new Http2Error(`it has more than ${ANSWER_BYTES_MAX} bytes`);
       }
-      pieces.push(new Uint8Array(data));
+      pieces.push(data);
     },
     onGoAway: () => {},
     onEnd: (error) => error === null ? resolve() : reject(error),
@@ -55,5 +56,5 @@ export async function post(
     request.close();
   }
   const answer = answerBytes === 0 ? null : Buffer.concat(pieces);
-  return new Response(answer, { status, headers: JSON_HEADERS });
+  return new Response(answer, { status, headers: { "content-type": type } });
 }

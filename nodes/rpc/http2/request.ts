@@ -2,29 +2,14 @@
  * One HTTP/2 request on a connection of its own (RFC 9113). The request's body and the response's
  * body flow at the same time, for as long as both sides like.
  *
- * A node needs no more from an HTTP/2 client, so little of the protocol is implemented: no table of
- * streams, no priorities, and no compression of headers.
- *
- * `node:http2` is not used because it is slower. With this client, a single caller gets 1.11 times
- * the gets for 0.89 of the CPU time. With 64 callers it saves only 6% of the CPU time. (Medians of
- * 62 rounds with three nodes on Deno 2.9.6.)
+ * `node:http2` speaks the protocol. This class decides whether the server may have processed a
+ * request that failed. For that it sends the request only after the server's settings have arrived.
  */
-import { Buffer } from "node:buffer";
-import { FrameWriter, INITIAL_WINDOW_BYTES, STREAM } from "./frame_writer.ts";
-import {
-  contentOf,
-  Flag,
-  type Frame,
-  FrameReader,
-  FrameType,
-  Http2Error,
-  PAYLOAD_BYTES_MAX,
-  readUint31,
-  writeUint32,
-} from "./frames.ts";
-import { decodeHeaders, encodeHeaders, type HeaderMap, NO_DYNAMIC_TABLE } from "./hpack.ts";
+import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from "node:http2";
 import { openSocket, TlsError } from "./socket.ts";
 import { Steps } from "./steps.ts";
+
+export type HeaderMap = ReadonlyMap<string, string>;
 
 interface RequestOptions {
   /** The URL to post to: `http://host:port/path`, or `https://…` for TLS. */
@@ -42,10 +27,10 @@ interface RequestListener {
    * alone proves nothing, because the kernel accepts connections for a frozen process.
    */
   onOpen(): void;
-  /** Is called each time a part of the request's body has been written to the socket. */
-  onWritten(): void;
+  /** Is called when {@link Http2Request.isFull} has become false. */
+  onDrain(): void;
   onResponse(status: number, headers: HeaderMap): void;
-  /** Receives a chunk of the response, valid only during the call. Throwing ends the request. */
+  /** Receives a chunk of the response. Throwing ends the request. */
   onData(data: Uint8Array): void;
   /** Is called when the server begins to shut down. It waits for the request's body to end. */
   onGoAway(): void;
@@ -56,214 +41,135 @@ interface RequestListener {
   onEnd(error: unknown, isRefused: boolean): void;
 }
 
-const Setting = { headerTableSize: 1, enablePush: 2, initialWindowSize: 4 } as const;
-const SETTING_BYTES = 6;
-const REFUSED_STREAM = 7;
-const HEADERS_BYTES_MAX = 65_536;
+/** The id of a client's first HTTP/2 stream, which is the only stream used here. */
+const STREAM = 1;
 /** The flow-control window for the response, in bytes. It has room for several large records. */
 const WINDOW_BYTES = 16 * 1_048_576;
-const WINDOW_UPDATE_BYTES = WINDOW_BYTES / 4;
+const LOST = "the connection was lost";
+
+/** The error for a server that does not speak HTTP/2, or whose answer cannot be used. */
+export class Http2Error extends Error {
+  override name = "Http2Error";
+  constructor(reason: string) {
+    super(`the answer is not valid HTTP/2: ${reason}`);
+  }
+}
 
 export class Http2Request {
   readonly steps = new Steps();
   private readonly closing = new AbortController();
+  private session: ClientHttp2Session | null = null;
+  /** Null until the server has sent its settings, and the request has begun. */
+  private stream: ClientHttp2Stream | null = null;
   private isClosed = false;
-  private writer: FrameWriter | null = null;
-  private isOpen = false;
   private hasResponse = false;
-  /** The header block being received, if incomplete. `isLast` is true if it ends the response. */
-  private block: { readonly bytes: Uint8Array; readonly isLast: boolean } | null = null;
-  /** The bytes of the response's body that have arrived since the last WINDOW_UPDATE was sent. */
-  private receivedBytes = 0;
 
   constructor(
     private readonly options: RequestOptions,
     private readonly listener: RequestListener,
   ) {
-    this.run().then(
-      () => this.end(new Error("the connection was lost")),
-      (error) => this.end(error),
-    );
+    this.connect().catch((error) => this.end(error));
   }
 
-  /** The bytes of the body that are queued, waiting for flow control or for the current write. */
-  get waitingBytes(): number {
-    return this.writer?.waitingBytes ?? 0;
+  /** True if flow control holds back so much of the body that writers should wait for `onDrain`. */
+  get isFull(): boolean {
+    return this.stream?.writableNeedDrain ?? false;
   }
 
   /** Appends chunks to the body, after `onOpen`. They are not copied, so they must not change. */
   write(pieces: readonly Uint8Array[]): void {
-    this.writer?.sendBody(pieces);
+    const { stream } = this;
+    if (pieces.length > 1) stream?.cork();
+    for (const piece of pieces) stream?.write(piece);
+    if (pieces.length > 1) stream?.uncork();
   }
 
   /** Ends the request's body. The response can still continue. */
   endBody(): void {
-    this.writer?.endBody();
+    this.stream?.end();
   }
 
   /** Closes the connection at once, discarding anything in flight. */
   close(): void {
     this.isClosed = true;
+    this.session?.destroy();
     this.closing.abort();
   }
 
-  private async run(): Promise<void> {
+  private async connect(): Promise<void> {
     const { url, ca } = this.options;
     const socket = await openSocket(url, ca, this.closing.signal, this.steps);
-    this.steps.begin("first answer");
-    const writer = this.writer = new FrameWriter(socket, () => {
-      if (!this.isClosed) this.listener.onWritten();
-    });
-    writer.send({ type: FrameType.settings, flags: 0, stream: 0, payload: ownSettings() });
-    writer.send(windowUpdate(0, WINDOW_BYTES - INITIAL_WINDOW_BYTES));
-    const frames = new FrameReader((frame) => {
-      if (!this.isClosed) this.onFrame(frame, writer);
-    });
-    await socket.read((data) => {
-      try {
-        frames.take(data);
-      } catch (error) {
-        // After the request has ended, an error can only be a bug in the listener, so report it.
-        if (this.isClosed) reportError(error);
-        else this.end(error);
-      }
-    });
-  }
-
-  private end(error: unknown, isRefused = !this.isOpen): void {
     if (this.isClosed) return;
-    this.close();
-    this.listener.onEnd(error, isRefused && !this.hasResponse);
+    this.steps.begin("first answer");
+    const session = this.session = connect(url.origin, {
+      createConnection: () => socket,
+      settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
+    });
+    session.once("remoteSettings", () => this.guarded(() => this.open(session)));
+    session.on("goaway", (code, last) => this.guarded(() => this.onGoAway(last, code)));
+    session.on("error", (error) => this.end(explained(error)));
+    session.on("close", () => this.end(new Error(LOST)));
   }
 
-  private onFrame(frame: Frame, writer: FrameWriter): void {
-    const { type, flags, stream, payload } = frame;
-    if (!this.isOpen && type !== FrameType.settings) {
-      throw new Http2Error("it does not begin with settings");
-    }
-    if ((this.block !== null) !== (type === FrameType.continuation)) {
-      throw new Http2Error("the frames of a header block are out of order");
-    }
-    switch (type) {
-      case FrameType.data:
-        return this.onData(frame, writer);
-      case FrameType.headers:
-        return this.onHeaders(contentOf(frame), flags, (flags & Flag.endStream) !== 0);
-      case FrameType.continuation: {
-        const { bytes, isLast } = this.block as NonNullable<typeof this.block>;
-        return this.onHeaders(Buffer.concat([bytes, payload]), flags, isLast);
-      }
-      case FrameType.settings:
-        if ((flags & Flag.ack) === 0) this.onSettings(payload, writer);
-        return;
-      case FrameType.windowUpdate:
-        return writer.onWindowUpdate(stream, readUint31(payload, 0));
-      case FrameType.ping:
-        if ((flags & Flag.ack) !== 0) return;
-        return writer.send({ type, flags: Flag.ack, stream, payload: new Uint8Array(payload) });
-      case FrameType.resetStream: {
-        const code = readUint31(payload, 0);
-        const error = new Error(`the peer ended the stream with HTTP/2's error ${code}`);
-        return this.end(error, stream === STREAM && code === REFUSED_STREAM);
-      }
-      case FrameType.goAway:
-        return this.onGoAway(readUint31(payload, 0), readUint31(payload, 4));
-    }
+  private open(session: ClientHttp2Session): void {
+    const { url, headers } = this.options;
+    session.setLocalWindowSize(WINDOW_BYTES);
+    const head = { ":method": "POST", ":path": url.pathname, ...Object.fromEntries(headers) };
+    const stream = this.stream = session.request(head, { endStream: false });
+    stream.on("response", (given) => {
+      this.hasResponse = true;
+      const headers = new Map(Object.entries(given).map(([name, value]) => [name, `${value}`]));
+      this.guarded(() => this.listener.onResponse(Number(given[":status"]), headers));
+      // Deno would call an earlier listener with the first data before it emits "response".
+      stream.on("data", (data: Uint8Array) => this.guarded(() => this.listener.onData(data)));
+    });
+    stream.on("drain", () => this.guarded(() => this.listener.onDrain()));
+    const onEnd = (error?: Error) => {
+      const code = stream.rstCode ?? 0;
+      const isComplete = error === undefined && this.hasResponse && code === 0;
+      const isRefused = code === constants.NGHTTP2_REFUSED_STREAM;
+      this.end(isComplete ? null : explained(error ?? new Error(LOST)), isRefused);
+    };
+    stream.on("error", onEnd).on("end", onEnd).on("close", () => this.end(new Error(LOST)));
+    this.steps.onOpen(url);
+    this.listener.onOpen();
   }
 
   /**
    * Handles GOAWAY. The server processed no stream above `lastStream`. A `code` of 0 is no error.
    */
   private onGoAway(lastStream: number, code: number): void {
-    const isRefused = lastStream < STREAM;
+    const isRefused = lastStream < STREAM || this.stream === null;
     if (code !== 0) {
       this.end(new Error(`the peer ended the connection with HTTP/2's error ${code}`), isRefused);
     } else if (isRefused) this.end(new Error("the peer is shutting down"), true);
     else this.listener.onGoAway();
   }
 
-  private onSettings(payload: Uint8Array, writer: FrameWriter): void {
-    for (let at = 0; at < payload.length; at += SETTING_BYTES) {
-      const value = readUint31(payload, at + 2);
-      const id = (payload[at] as number) << 8 | (payload[at + 1] as number);
-      if (id === Setting.initialWindowSize) writer.onInitialWindow(value);
+  /** Handles an event, unless the request has ended. An error in `handle` ends the request. */
+  private guarded(handle: () => void): void {
+    if (this.isClosed) return;
+    try {
+      handle();
+    } catch (error) {
+      // After the request has ended, an error can only be a bug in the listener, so report it.
+      if (this.isClosed) reportError(error);
+      else this.end(error);
     }
-    writer.send({ type: FrameType.settings, flags: Flag.ack, stream: 0, payload: NOTHING });
-    if (this.isOpen) return;
-    writer.send(headersFrame(this.options));
-    this.isOpen = true;
-    this.steps.onOpen(this.options.url);
-    this.listener.onOpen();
   }
 
-  private onHeaders(bytes: Uint8Array, flags: number, isLast: boolean): void {
-    if (bytes.length > HEADERS_BYTES_MAX) {
-      throw new Http2Error(`headers must have at most ${HEADERS_BYTES_MAX} bytes: they have more`);
-    }
-    this.block = (flags & Flag.endHeaders) === 0 ? { bytes: new Uint8Array(bytes), isLast } : null;
-    if (this.block !== null) return;
-    // Only the first final header block counts. Later ones are trailers, and are ignored.
-    if (!this.hasResponse) {
-      const headers = decodeHeaders(bytes);
-      const status = Number(headers.get(":status"));
-      if (!(status >= 100)) throw new Http2Error("the response has no status");
-      // A 1xx status is informational, and the real response still follows.
-      this.hasResponse = status >= 200;
-      if (this.hasResponse) this.listener.onResponse(status, headers);
-    }
-    if (isLast) this.end(null);
+  private end(error: unknown, isRefused = this.stream === null): void {
+    if (this.isClosed) return;
+    this.close();
+    this.listener.onEnd(error, isRefused && !this.hasResponse);
   }
+}
 
-  private onData(frame: Frame, writer: FrameWriter): void {
-    if (!this.hasResponse) throw new Http2Error("the body comes before the headers");
-    this.receivedBytes += frame.payload.length;
-    if (this.receivedBytes >= WINDOW_UPDATE_BYTES) {
-      for (const stream of [0, STREAM]) writer.send(windowUpdate(stream, this.receivedBytes));
-      this.receivedBytes = 0;
-    }
-    this.listener.onData(contentOf(frame));
-    if ((frame.flags & Flag.endStream) !== 0) this.end(null);
-  }
+function explained(error: Error & { code?: string }): Error {
+  return error.code === "ERR_HTTP2_ERROR" ? new Http2Error(error.message) : error;
 }
 
 /** True if a request failed because the server is not trusted, or does not speak TLS or HTTP/2. */
 export function isWrongServer(error: unknown): boolean {
   return error instanceof Http2Error || error instanceof TlsError;
-}
-
-const NOTHING = new Uint8Array(0);
-
-function ownSettings(): Uint8Array {
-  const settings = [
-    [Setting.headerTableSize, 0],
-    [Setting.enablePush, 0],
-    [Setting.initialWindowSize, WINDOW_BYTES],
-  ] as const;
-  return Buffer.concat(
-    settings.map(([id, value]) => writeUint32(Uint8Array.of(0, id, 0, 0, 0, 0), 2, value)),
-  );
-}
-
-function windowUpdate(stream: number, bytes: number): Frame {
-  const payload = writeUint32(new Uint8Array(4), 0, bytes);
-  return { type: FrameType.windowUpdate, flags: 0, stream, payload };
-}
-
-function headersFrame({ url, headers }: RequestOptions): Frame {
-  const fields = encodeHeaders(
-    new Map([
-      [":method", "POST"],
-      [":scheme", url.protocol.slice(0, -1)],
-      [":authority", url.host],
-      [":path", url.pathname],
-      ...headers,
-    ]),
-  );
-  const payload = Buffer.concat([NO_DYNAMIC_TABLE, fields]);
-  if (payload.length > PAYLOAD_BYTES_MAX) {
-    throw new RangeError(
-      `headers must have at most ${PAYLOAD_BYTES_MAX} bytes: they have ${payload.length}`,
-    );
-  }
-  return { type: FrameType.headers, flags: Flag.endHeaders, stream: STREAM, payload };
 }

@@ -4,11 +4,17 @@
  */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { createServer, type ServerHttp2Stream, type ServerOptions } from "node:http2";
+import { createServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
-import { Flag, type Frame, FrameReader, FrameType, HEADER_BYTES, writeFrame } from "./frames.ts";
-import type { HeaderMap } from "./hpack.ts";
-import { Http2Request } from "./request.ts";
+import {
+  Flag,
+  type Frame,
+  FrameReader,
+  FrameType,
+  HEADER_BYTES,
+  writeFrame,
+} from "../../../cli/bench/http2/frames.ts";
+import { type HeaderMap, Http2Request, isWrongServer } from "./request.ts";
 
 /** A test fails after this time, because a bug in flow control makes both sides wait for ever. */
 const STUCK_MS = 60_000;
@@ -20,6 +26,7 @@ interface Outcome {
   /** The message of the error that ended the request, or null if the response was complete. */
   error: string | null;
   isRefused: boolean;
+  isWrong: boolean;
 }
 
 /** Posts a body, and ends it at once, or with `untilGoAway` only when the server sends GOAWAY. */
@@ -32,13 +39,19 @@ function post(port: number, body: readonly Uint8Array[], untilGoAway = false): P
     { url, ca: undefined, headers: new Map([["x-a", "b"]]) },
     {
       onOpen: () => send(),
-      onWritten: () => {},
+      onDrain: () => {},
       onResponse: (status, headers) => response = { status, headers },
       onData: (data) => pieces.push(new Uint8Array(data)),
       onGoAway: () => request.endBody(),
       onEnd: (error, isRefused) => {
         const reason = error === null ? null : (error as Error).message;
-        resolve({ ...response, body: Buffer.concat(pieces), error: reason, isRefused });
+        resolve({
+          ...response,
+          body: Buffer.concat(pieces),
+          error: reason,
+          isRefused,
+          isWrong: isWrongServer(error),
+        });
       },
     },
   );
@@ -56,9 +69,8 @@ function post(port: number, body: readonly Uint8Array[], untilGoAway = false): P
 async function postToNghttp2(
   onStream: (stream: ServerHttp2Stream, headers: Record<string, unknown>) => void,
   body: readonly Uint8Array[] = [],
-  options: ServerOptions = {},
 ): Promise<Outcome> {
-  const server = createServer(options).on("stream", (stream, headers) => {
+  const server = createServer().on("stream", (stream, headers) => {
     stream.on("error", () => {});
     onStream(stream, headers);
   });
@@ -70,16 +82,12 @@ async function postToNghttp2(
   }
 }
 
-Deno.test("nghttp2 understands the headers, and its Huffman code is understood", async () => {
-  const printable = Array.from({ length: 94 }, (_, i) => String.fromCharCode(33 + i)).join("");
-  // This value is longer than a frame, and compressible, so that the server Huffman-codes it.
-  const value = `${printable} ${"aeiost012".repeat(3_500)}`;
+Deno.test("the headers arrive in both directions", async () => {
   const { status, headers, body, error } = await postToNghttp2((stream, given) => {
-    stream.respond({ ":status": 409, "x-all": value, "content-type": "text/plain" });
+    stream.respond({ ":status": 409, "x-c": "d" });
     stream.end([":method", ":scheme", ":path", "x-a"].map((name) => given[name]).join());
   });
-  deepEqual([status, `${body}`, error], [409, "POST,http,/path,b", null]);
-  equal(headers.get("x-all"), value);
+  deepEqual([status, headers.get("x-c"), `${body}`, error], [409, "d", "POST,http,/path,b", null]);
 });
 
 Deno.test("bodies that are larger than every window flow in both directions", async () => {
@@ -91,29 +99,6 @@ Deno.test("bodies that are larger than every window flow in both directions", as
   }, pieces);
   equal(error, null);
   ok(body.equals(Buffer.concat(pieces)));
-});
-
-Deno.test("a server's small window is kept to", async () => {
-  const sent = new Uint8Array(20_000).fill(1);
-  const echo = (stream: ServerHttp2Stream) => {
-    stream.respond();
-    stream.pipe(stream);
-  };
-  const { body, error } = await postToNghttp2(echo, [sent], {
-    settings: { initialWindowSize: 1_000 },
-  });
-  deepEqual([error, body.length], [null, sent.length]);
-});
-
-Deno.test("a server's small header table is kept to", async () => {
-  for (const headerTableSize of [0, 100]) {
-    const { status, error } = await postToNghttp2(
-      (stream) => stream.respond({}, { endStream: true }),
-      [],
-      { settings: { headerTableSize } },
-    );
-    deepEqual([status, error], [200, null]);
-  }
 });
 
 const PREFACE_BYTES = 24;
@@ -131,10 +116,9 @@ const END = frame(FrameType.data, Flag.endStream, 1);
 async function postToScript(
   first: readonly Frame[] | string,
   answer: (frame: Frame) => readonly Frame[] | null = () => [],
-  body: readonly Uint8Array[] = [],
 ): Promise<Outcome> {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const outcome = post(listener.addr.port, body, true);
+  const outcome = post(listener.addr.port, [], true);
   const connection = await listener.accept();
   const writer = connection.writable.getWriter();
   const send = (frames: readonly Frame[]) => {
@@ -194,58 +178,25 @@ Deno.test("a server that shuts down gets its ping back and the end of the body, 
   deepEqual([body.toHex(), error], ["0102030405060708", null]);
 });
 
-Deno.test("a body waits for the connection's window too, and goes on when a setting widens the stream's", async () => {
-  const streamWindow = (bytes: number) =>
-    frame(FrameType.settings, 0, 0, `0004${bytes.toString(16).padStart(8, "0")}`);
-  const steps = [
-    [streamWindow(100_000)],
-    [frame(FrameType.windowUpdate, 0, 0, "7f000000")],
-    [OK, END],
-  ];
-  const limits = [10, 65_535, 100_000];
-  let bytes = 0;
-  const received: number[] = [];
-  let isAsked = false;
-  await postToScript([streamWindow(10)], ({ type, payload }) => {
-    if (type === FrameType.data) bytes += payload.length;
-    if (type === FrameType.data && bytes >= (limits[received.length] ?? 0) && !isAsked) {
-      // Send a ping: any data that the client sends beyond the limit arrives before its ack.
-      isAsked = true;
-      return [frame(FrameType.ping, 0, 0, "0100000000000000")];
-    }
-    if (type !== FrameType.ping || payload[0] !== 1) return [];
-    isAsked = false;
-    return steps[received.push(bytes) - 1] ?? [];
-  }, [new Uint8Array(200_000)]);
-  deepEqual(received, limits);
-});
-
-Deno.test("preliminary statuses, trailers and unknown frames are passed over", async () => {
-  const { status, body, error } = await postToScript([
-    SETTINGS,
-    frame(FrameType.headers, Flag.endHeaders, 1, "0803313033"),
-    frame(99, 0, 0, "ff"),
+Deno.test("a response that is cut off is not complete", async () => {
+  const begun = [
     OK,
-    frame(FrameType.data, Flag.padded, 1, "01ab00"),
-    frame(FrameType.headers, Flag.endHeaders | Flag.endStream, 1, "0001610162"),
-  ]);
-  deepEqual([status, body.toHex(), error], [200, "ab", null]);
+    frame(FrameType.data, 0, 1, "ab"),
+    frame(FrameType.ping, 0, 0, "00".repeat(8)),
+  ];
+  for (const cut of [null, [frame(FrameType.resetStream, 0, 1, "00000008")]]) {
+    const { body, error, isRefused } = await postToScript([SETTINGS], ({ type }) => {
+      if (type === FrameType.headers) return begun;
+      return type === FrameType.ping ? cut : [];
+    });
+    deepEqual([body.toHex(), error !== null, isRefused], ["ab", true, false]);
+  }
 });
 
 Deno.test("what is not HTTP/2 ends the request with the reason", async () => {
-  const cases: readonly (readonly [readonly Frame[] | string, RegExp])[] = [
-    ["HTTP/1.1 400 Bad Request\r\n\r\n", /not valid HTTP\/2: a frame must have at most 16384/],
-    [[OK], /does not begin with settings/],
-    [[SETTINGS, END], /body comes before the headers/],
-    [[SETTINGS, frame(FrameType.headers, Flag.endHeaders, 1, "90")], /has no status/],
-    [[SETTINGS, frame(FrameType.headers, 0, 1, "88"), END], /out of order/],
-    [[SETTINGS, frame(FrameType.continuation, 0, 1)], /out of order/],
-    [[SETTINGS, frame(FrameType.windowUpdate, 0, 0, "01")], /too short/],
-    [[
-      SETTINGS,
-      frame(FrameType.headers, 0, 1),
-      ...Array.from({ length: 5 }, () => frame(FrameType.continuation, 0, 1, "88".repeat(16_000))),
-    ], /headers must have at most 65536 bytes/],
-  ];
-  for (const [first, reason] of cases) match(`${(await postToScript(first)).error}`, reason);
+  for (const first of ["HTTP/1.1 400 Bad Request\r\n\r\n", [OK]]) {
+    const { error, isRefused, isWrong } = await postToScript(first);
+    match(`${error}`, /not valid HTTP\/2/);
+    deepEqual([isRefused, isWrong], [true, true]);
+  }
 });

@@ -1,21 +1,11 @@
 /** Opens a TCP connection, with or without TLS, and with Nagle's algorithm turned off. */
+import { once } from "node:events";
+import { connect, isIP, type Socket } from "node:net";
 import { explainTlsError } from "../../system/certificate_dates.ts";
 import { addressesOf, needsLookup, notFound } from "../../system/host_lookup.ts";
 import { isOfUnknownIssuer, systemRoots, usualRoots } from "../../system/trust.ts";
 import { TLS_FAILED } from "../peer_caller.ts";
 import type { Steps } from "./steps.ts";
-
-export interface Socket {
-  /**
-   * Reads until the connection ends, and rejects if it breaks. `data` is valid only during
-   * `onData`.
-   */
-  read(onData: (data: Uint8Array) => void): Promise<void>;
-  /**
-   * Writes bytes, and resolves with the number that the system has accepted, which may be fewer.
-   */
-  write(bytes: Uint8Array): Promise<number>;
-}
 
 /** The error for a server whose certificate is not trusted, or that does not speak TLS. */
 export class TlsError extends Error {
@@ -25,8 +15,6 @@ export class TlsError extends Error {
 /** Returns the certificates to trust in one attempt, or undefined for Deno's default roots. */
 type Trusted = (tls: typeof import("node:tls")) => string[] | undefined;
 
-/** The size of the read buffer. A node has one such buffer for each peer. */
-const READ_BYTES = 32_768;
 /** How long one address is tried alone before the host's next one is tried too (RFC 8305). */
 const HEAD_START_MS = 250;
 
@@ -91,23 +79,12 @@ async function openFirst(
 }
 
 async function openPlain({ hostname, address, port, signal }: Target): Promise<Socket> {
-  const connection = await Deno.connect({ hostname: address, port, signal }).catch((error) => {
-    // Replace Deno's error for a failed lookup, which does not name the host.
-    throw /lookup address/.test(error.message) ? notFound(hostname) : error;
+  const socket = connect({ host: address, port, noDelay: true });
+  closeOn(signal, () => socket.destroy());
+  await once(socket, "connect", { signal }).catch((error) => {
+    throw error.syscall === "getaddrinfo" ? notFound(hostname) : error;
   });
-  closeOn(signal, () => connection.close());
-  connection.setNoDelay(true);
-  return {
-    read: async (onData) => {
-      const buffer = new Uint8Array(READ_BYTES);
-      for (;;) {
-        const length = await connection.read(buffer);
-        if (length === null) return;
-        onData(buffer.subarray(0, length));
-      }
-    },
-    write: (bytes) => connection.write(bytes),
-  };
+  return socket;
 }
 
 async function openTrusted(target: Target, ca: string | undefined): Promise<Socket> {
@@ -140,10 +117,7 @@ async function openTls(
   { hostname, address, port, steps, signal }: Target,
   trusted: Trusted,
 ): Promise<Socket> {
-  const [{ isIP }, tls] = await Promise.all([
-    import("node:net"),
-    import("node:tls"),
-  ]);
+  const tls = await import("node:tls");
   const servername = isIP(hostname) === 0 ? hostname : undefined;
   const ca = trusted(tls);
   const socket = tls.connect({ host: address, port, ca, servername, ALPNProtocols: ["h2"] });
@@ -159,17 +133,7 @@ async function openTls(
     const isOfNetwork = "syscall" in error || /^E(?!RR_|PROTO)[A-Z]+$/.test(error.code);
     throw isOfNetwork ? error : new TlsError(error.message, { cause: error });
   });
-  socket.setNoDelay(true);
-  return {
-    read: (onData) => {
-      socket.on("data", onData);
-      return closed;
-    },
-    write: (bytes) =>
-      new Promise((resolve, reject) =>
-        socket.write(bytes, (error) => error ? reject(error) : resolve(bytes.length))
-      ),
-  };
+  return socket.setNoDelay(true);
 }
 
 /** Calls `close` when the signal aborts. If it has already aborted, closes at once and throws. */

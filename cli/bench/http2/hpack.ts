@@ -1,22 +1,11 @@
 /**
- * HTTP/2's header encoding (HPACK, RFC 7541), as far as a connection with one request needs it.
+ * HTTP/2's header encoding (HPACK, RFC 7541), as far as `grpc_connection.ts` needs it.
  *
- * HPACK's dynamic table only shortens later requests and responses, so this client announces that
- * it has none. From the static table it knows only the statuses, because it needs no other standard
- * header of a response.
+ * That client announces that it has no dynamic table. From the static table it knows only the
+ * statuses, because it needs no other standard header of a response.
  */
 import { Buffer } from "node:buffer";
-import { Http2Error } from "./frames.ts";
-
-/** Headers by lower-case name. Pseudo-headers such as `:status` must come first. */
-export type HeaderMap = ReadonlyMap<string, string>;
-
-/**
- * The HPACK instruction that sets the sender's dynamic table to size 0 (section 6.3), which fits
- * every limit. A server whose limit is below 4,096 requires such an update at the start of the
- * first header block (RFC 9113, section 4.3.1).
- */
-export const NO_DYNAMIC_TABLE = Uint8Array.of(0x20);
+import { type HeaderMap, Http2Error } from "../../../nodes/rpc/http2/request.ts";
 
 /** Marks a header that no proxy may add to a table, because it may be a secret (section 6.2.3). */
 const NEVER_INDEXED = 0x10;
@@ -25,7 +14,7 @@ const STATIC_ENTRIES = 61;
 const FIRST_STATUS = 8;
 const STATUSES = ["200", "204", "206", "304", "400", "404", "500"];
 
-/** Encodes a request's headers as an HPACK block. Names and values must be ASCII. */
+/** Encodes a request's headers as an HPACK block. They must be ASCII, pseudo-headers first. */
 export function encodeHeaders(headers: HeaderMap): Uint8Array {
   const bytes: number[] = [];
   for (const header of headers) {

@@ -1,6 +1,6 @@
 import { deepEqual, equal, throws } from "node:assert/strict";
 import * as fc from "fast-check";
-import { Http2Error } from "./frames.ts";
+import { Http2Error } from "../../../nodes/rpc/http2/request.ts";
 import { decodeHeaders, encodeHeaders } from "./hpack.ts";
 
 const decoded = (hex: string) =>

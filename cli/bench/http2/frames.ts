@@ -7,6 +7,7 @@
  *     5  stream, 31 bits; 0 is the connection itself
  */
 import { Buffer } from "node:buffer";
+import { Http2Error } from "../../../nodes/rpc/http2/request.ts";
 
 export const FrameType = {
   data: 0,
@@ -25,14 +26,6 @@ export const HEADER_BYTES = 9;
 /** The largest frame payload that every HTTP/2 peer must accept. */
 export const PAYLOAD_BYTES_MAX = 16_384;
 const PRIORITY_BYTES = 5;
-
-/** The error for a peer that does not speak HTTP/2, or that violates the protocol. */
-export class Http2Error extends Error {
-  override name = "Http2Error";
-  constructor(reason: string) {
-    super(`the answer is not valid HTTP/2: ${reason}`);
-  }
-}
 
 export interface Frame {
   readonly type: number;
