@@ -1,9 +1,8 @@
 /**
  * Student's t over the runs of an experiment: the interval of a figure, and the test of a
- * difference. They are apart from `intervals.ts`, because their library is large and slow to load.
+ * difference. They are apart from `intervals.ts`, because their library is large.
  */
-import tCdf from "@stdlib/stats-base-dists-t-cdf";
-import tQuantile from "@stdlib/stats-base-dists-t-quantile";
+import jStat from "jstat";
 import type { Estimate } from "./intervals.ts";
 
 /**
@@ -17,7 +16,7 @@ import type { Estimate } from "./intervals.ts";
  */
 export function overRuns(measured: number, runs: readonly number[]): Estimate {
   if (runs.length < 2) return { measured, low: NaN, high: NaN };
-  const half = tQuantile(0.975, runs.length - 1) * standardError(measured, runs);
+  const half = jStat.studentt.inv(0.975, runs.length - 1) * standardError(measured, runs);
   return { measured, low: measured - half, high: measured + half };
 }
 
@@ -28,7 +27,7 @@ export function overRuns(measured: number, runs: readonly number[]): Estimate {
 export function chanceOfDifference(difference: number, differences: readonly number[]): number {
   if (differences.length < 2 || difference === 0) return 1;
   const t = Math.abs(difference) / standardError(difference, differences);
-  return 2 * tCdf(-t, differences.length - 1);
+  return t === Infinity ? 0 : 2 * jStat.studentt.cdf(-t, differences.length - 1);
 }
 
 function standardError(measured: number, runs: readonly number[]): number {
