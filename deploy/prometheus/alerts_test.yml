@@ -37,6 +37,7 @@ tests:
       - { series: dynamo_quorum_ready, values: 0x60 }
       - { series: dynamo_ready, values: 1x60 }
       - { series: dynamo_recovering, values: 0x60 }
+      - { series: dynamo_quorum_in_reach, values: 0x60 }
     alert_rule_test:
       - alertname: DynamoNoQuorum
         eval_time: 1h
@@ -48,6 +49,7 @@ tests:
       - { series: dynamo_quorum_ready, values: 0x60 }
       - { series: dynamo_ready, values: 1x60 }
       - { series: dynamo_recovering, values: 1x60 }
+      - { series: dynamo_quorum_in_reach, values: 0x60 }
     alert_rule_test:
       - { alertname: DynamoNoQuorum, eval_time: 1h, exp_alerts: [] }
   - interval: 1m
