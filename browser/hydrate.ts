@@ -2,7 +2,7 @@
  * Hydrates the island that the server rendered, with the same props. `_app.tsx` writes the elements
  * read here.
  */
-import { h, hydrate } from "preact";
+import { h, hydrate, render } from "preact";
 import { allowTranslation } from "./translation.ts";
 
 const root = document.getElementById("island") as HTMLElement;
@@ -11,6 +11,13 @@ const props = document.getElementById("island-props") as HTMLScriptElement;
 const script = document.getElementById("island-script") as HTMLScriptElement;
 const { default: Island } = await import(script.src);
 
-allowTranslation();
-hydrate(h(Island, JSON.parse(props.text)), root);
-root.dataset["live"] = "true";
+// This is the latest feature that the pages use, so it stands for all of them.
+if ("fromBase64" in Uint8Array) {
+  allowTranslation();
+  hydrate(h(Island, JSON.parse(props.text)), root);
+  root.dataset["live"] = "true";
+} else {
+  const refusal = "This browser is too old for this page. Update it, or use another one.";
+  root.replaceChildren();
+  render(h("p", { class: "problem", role: "alert" }, refusal), root);
+}

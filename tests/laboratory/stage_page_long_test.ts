@@ -248,6 +248,9 @@ testInBrowser("the stage", ["--no-cluster"], {
     await wrong.waitForSelector("[role=alert]:has-text('w must be a whole number')");
     await page.click("footer >> text=Glossary");
     await checkPage(page, "the glossary");
+    await page.addInitScript("delete Uint8Array.fromBase64");
+    await page.goto(new URL("/simulate", page.url()).href);
+    await page.waitForSelector("[role=alert]:has-text('This browser is too old')");
   },
 
   "each view plays its example, is calm, fills a hall, and keeps what was chosen": async (
