@@ -184,8 +184,9 @@ function outages(situation: Situation): Diagnosis[] {
     const exposed = code === "claimed" ? ownedBy(nodes, view) : [];
     const cost = failures(gets, puts, "cannot") || exposed.length > 0 &&
         `requests can fail for ${formatShare(shareOf(exposed))} of the keys`;
+    // A member that is too old gives no report, but its peers may not be able to tell, and use it.
     const text = sentences(
-      cost ? `${cost}, because ${cause}.` : `${cause}.`,
+      cost && code !== "too-old" ? `${cost}, because ${cause}.` : `${cause}.`,
       i === 0 && whatWorks(all, isAlone, situation),
       ...details,
     );
