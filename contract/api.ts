@@ -161,7 +161,7 @@ export interface ClusterSummary {
   readonly nodes: readonly NodeView[];
   /** The lost ranges, or null if no range is known to be lost. */
   readonly lost: LostRanges | null;
-  /** The ranges in doubt, or null if no range is known to be in doubt. */
+  /** The ranges in doubt: none of them if only sloppy writes may be lost. Otherwise null if none. */
   readonly doubtful: LostRanges | null;
   /** The health findings that `admin status` would print, the most severe first. */
   readonly findings: readonly Finding[];

@@ -85,7 +85,9 @@ function ClusterItem({ cluster }: { readonly cluster: ClusterSummary }) {
       </p>
       {cluster.lost !== null && <p class="problem">Lost: {formatRanges(cluster.lost)}</p>}
       {cluster.doubtful !== null && (
-        <p class="problem">In doubt: {formatRanges(cluster.doubtful)}</p>
+        <p class="problem">
+          In doubt: {cluster.doubtful.ranges > 0 ? formatRanges(cluster.doubtful) : "sloppy writes"}
+        </p>
       )}
       {cluster.failure !== null && (
         <div class="problem">

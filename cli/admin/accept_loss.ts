@@ -1,11 +1,11 @@
 /**
- * `admin accept-loss`: shows the ranges that are lost or in doubt, asks the operator, and then
+ * `admin accept-loss`: shows what may be lost, asks the operator, and then
  * tells the members to give up the missing data.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
 import { acceptOnMembers, survey } from "../../cluster/client/loss.ts";
-import { type Losses, namesOf, startsOf } from "../../lib/health/losses.ts";
+import { isLossPossible, type Losses, namesOf } from "../../lib/health/losses.ts";
 import { formatRanges } from "../../lib/text/format.ts";
 import type { Access } from "./access.ts";
 import { type ChangeFlags, confirm } from "./changes.ts";
@@ -26,7 +26,8 @@ export async function acceptLoss(
   const warnings = cluster.unreached.map(({ id }) =>
     `${id} does not answer, so its disk is not known: see \`status\``
   );
-  const isCopying = cluster.reached.some(({ status }) => status.recovery.ranges > 0) ||
+  const isCopying =
+    cluster.reached.some(({ status: { recovery } }) => recovery.ranges > 0 || recovery.unchecked) ||
     view.ranges.some(({ primaries }) => primaries.some((id) => !view.members.has(id)));
   if (isCopying) warnings.push("ranges are still being copied, so more may come into doubt");
   const warned = warnings.map((warning) => `Warning: ${warning}`);
@@ -34,7 +35,7 @@ export async function acceptLoss(
     report(access.isJson, { ...lossFields(losses), warnings, committed }, lines);
     return 0;
   };
-  if (startsOf(losses).length === 0) {
+  if (!isLossPossible(losses)) {
     return finish(false, ...warned, "No range is known to be lost or in doubt.");
   }
   const lines = [...describe(losses), ...warned].flatMap((line) => line ? wrapped(line) : line);
@@ -48,7 +49,7 @@ export async function acceptLoss(
       "Committed. No range is lost or in doubt. `import --key` restores single keys from an export.",
     );
   }
-  const rest = `ranges are in doubt for the disks of ${namesOf(missing)}. ${UNPLANNED}`;
+  const rest = `writes are in doubt for the disks of ${namesOf(missing)}. ${UNPLANNED}`;
   warnings.push(rest);
   return finish(true, "Committed. No range is lost.", `Warning: ${rest}`);
 }
@@ -60,17 +61,17 @@ function describe(losses: Losses): string[] {
   const lostRanges = formatRanges({ ranges: lost.starts.length, share: lost.share });
   const doubtfulRanges = formatRanges({ ranges: doubtful.starts.length, share: doubtful.share });
   return [
-    `Plan: give up the missing data of ${allRanges}.`,
+    `Plan: give up the missing data of ${ranges > 0 ? allRanges : "sloppy writes"}.`,
     "",
     ...[
       lost.starts.length > 0 &&
       `Lost: ${lostRanges}. Keys that were written there since the ` +
         "loss stay. All other keys there become absent.",
       doubtful.starts.length > 0 &&
-      `In doubt: ${doubtfulRanges}. Their keys stay as they ` +
-        "are now. Writes and deletes that only the missing disks have are given up.",
+      `In doubt: ${doubtfulRanges}. Their keys stay as they are now.`,
       missing.length > 0 &&
-      `Missing disks: ${namesOf(missing)}. Reaping goes on, which makes them outdated.`,
+      `Missing disks: ${namesOf(missing)}. Writes and deletes that only they have are given up, ` +
+        "in any range. Reaping goes on, which makes them outdated.",
       "This cannot be undone. Keep every disk and export that you still have: `status` says how " +
       "to merge them first.",
     ].flatMap((line) => line || []),
@@ -108,7 +109,7 @@ async function acceptAll(access: Access, cluster: Members, plan: Losses): Promis
       ...due,
       ...doubts,
       ...lacking.filter((start) => planned.has(start)),
-    ]).size;
+    ]).size + (isPlanned ? missing.length : 0);
     // A doubt ends only after the owners have copied the range, so each copy counts as progress.
     const work = left + lacking.length;
     if (work < progress.left) progress = { left: work, atMs: performance.now() };
@@ -126,7 +127,7 @@ async function acceptAll(access: Access, cluster: Members, plan: Losses): Promis
         `still ${state}: ${formatRanges({ ranges: starts.length, share })}. ${why}`,
       );
     }
-    const refusals = await acceptOnMembers(access, cluster.reached, due, doubts);
+    const refusals = await acceptOnMembers(access, cluster.reached, due, isPlanned ? doubts : null);
     failures = refusals.map(({ message }) => message);
     await sleep(POLL_MS);
   }

@@ -41,8 +41,9 @@ export async function survey(client: ClusterClient, found: Members): Promise<Sur
 }
 
 /**
- * Tells these members to give up the missing data of the `lost` and the `doubtful` ranges. Returns
- * the members' errors, but throws an error that is due to the input, such as a wrong secret.
+ * Tells these members to give up the missing data of the `lost` ranges. Unless `doubtful` is null,
+ * they also give up that of those ranges, and the sloppy writes of all missing disks. Returns the
+ * members' errors, but throws an error that is due to the input, such as a wrong secret.
  */
 export async function acceptOnMembers(
   client: ClusterClient,
@@ -51,16 +52,17 @@ export async function acceptOnMembers(
     readonly status: Pick<MemberReport, "recovery"> | null;
   }[],
   lost: readonly Position[],
-  doubtful: readonly Position[],
+  doubtful: readonly Position[] | null,
 ): Promise<ClusterError[]> {
-  const answers = await Promise.all(members.map(({ url, status }) => {
-    const { neverComplete = [], doubtful: known = [] } = status?.recovery ?? {};
+  const answers = await Promise.all(members.flatMap(({ url, status }) => {
+    const { neverComplete = [], doubtful: known = [], missing } = status?.recovery ?? {};
     // A member that has yet to copy a range in doubt is not told to end any doubt, or it would take
     // its copy for complete. It learns of the decision from the other members.
     const isBehind = !new Set(neverComplete).isDisjointFrom(new Set(doubtful));
-    const named = new Set([...lost, ...isBehind ? [] : doubtful]);
+    const named = new Set([...lost, ...isBehind ? [] : doubtful ?? []]);
     const ranges = [...named.intersection(new Set([...neverComplete, ...known]))];
-    return ranges.length === 0 ? undefined : client.acceptLoss(url, ranges).catch(asFailure);
+    const lists = [...ranges.length > 0 ? [ranges] : [], ...doubtful && missing ? [[]] : []];
+    return lists.map((each) => client.acceptLoss(url, each).catch(asFailure));
   }));
   const failures = answers.flatMap((answer) => answer ?? []);
   const refusal = failures.find(({ kind }) => kind === "refused");

@@ -27,9 +27,15 @@ export function clusterViewOf(
 export function shownLosses(losses: Losses): Pick<ClusterSummary, "lost" | "doubtful"> {
   const { lost, doubtful, missing } = losses;
   const planId = positionOf(JSON.stringify([lost.starts, doubtful.starts, missing]));
-  const shown = ({ starts, share }: typeof doubtful, waitingFor: readonly NodeId[]) =>
-    starts.length === 0 ? null : { planId, ranges: starts.length, share, waitingFor, missing };
-  return { lost: shown(lost, lost.waitingFor), doubtful: shown(doubtful, awaitedNodes(losses)) };
+  const shown = ({ starts, share }: typeof doubtful, waitingFor: readonly NodeId[]): LostRanges => (
+    { planId, ranges: starts.length, share, waitingFor, missing }
+  );
+  const isLost = lost.starts.length > 0;
+  const isInDoubt = doubtful.starts.length > 0 || (!isLost && missing.length > 0);
+  return {
+    lost: isLost ? shown(lost, lost.waitingFor) : null,
+    doubtful: isInDoubt ? shown(doubtful, awaitedNodes(losses)) : null,
+  };
 }
 
 /**

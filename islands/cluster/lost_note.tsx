@@ -1,5 +1,5 @@
 /**
- * Warns of ranges that are lost or in doubt, and lets the user accept their loss after a
+ * Warns that acknowledged writes may be lost, and lets the user accept the loss after a
  * confirmation.
  */
 import { ActForm } from "../../components/act_form.tsx";
@@ -13,7 +13,7 @@ export function LostNote({ model }: ModelProps) {
   const planId = (doubtful ?? lost)?.planId;
   if (planId === undefined) return null;
   const losses = findings.filter(({ code }) =>
-    code === "ranges-lost" || code === "ranges-in-doubt"
+    code === "ranges-lost" || code === "ranges-in-doubt" || code === "loss-possible"
   );
   const busy = model.busy.value;
   return (

@@ -56,7 +56,7 @@ const NOT_GRAVE = ORDER.slice(ORDER.indexOf("certificate-expired"));
  * Returns the findings, the gravest first. The cluster is healthy if no finding is grave, and any
  * one disk may then be replaced. Healthy means all of this:
  *
- * - No range is lost or in doubt, and the ranges of removed nodes have been copied again.
+ * - No loss of acknowledged writes is possible, and the ranges of removed nodes have been copied again.
  * - Every member serves with all its data, and reaches the other members.
  * - No transfer is stalled, and no member is in contact with a second cluster.
  */
@@ -146,6 +146,14 @@ function losses({ losses: { lost, doubtful, missing } }: Situation): Diagnosis[]
         `${isLost ? "some of those disks also held them" : disks}. Acknowledged writes may be ` +
         "only there, so a get may find an older value, or " +
         `none.${isLost ? "" : " Until this ends, nothing is reaped."}`,
+      grave: true,
+    },
+    !isLost && doubtful.starts.length === 0 && nodes.length > 0 && {
+      code: "loss-possible",
+      nodes,
+      share: 0,
+      text: `acknowledged writes of any key may be lost, because ${disks}. A sloppy write may ` +
+        "be only there. Until this ends, nothing is reaped.",
       grave: true,
     },
   );
@@ -281,9 +289,11 @@ function conditions(situation: Situation): Cause[] {
   const codeOf = (id: NodeId): FindingCode | null => {
     const report = members.get(id) ?? null;
     if (report === null) return situation.asker.silences?.get(id)?.code ?? "down";
-    // A member is behind if it has yet to copy ranges that their other owners have.
-    const { neverComplete = [], ranges } = report.recovery;
-    const isBehind = ranges > 0 || neverComplete.some((start) => !lost.has(start));
+    // A member is behind if it has yet to copy ranges that their other owners have, or to find out
+    // whether its earlier disk was missing together with others.
+    const { neverComplete = [], ranges, unchecked = [] } = report.recovery;
+    const isBehind = ranges > 0 || neverComplete.some((start) => !lost.has(start)) ||
+      unchecked.includes(id);
     return conditionOf(report) ?? (isBehind ? "recovering" : null);
   };
   const coded = [...members.keys()].map((id) => [id, codeOf(id)] as const);
@@ -356,15 +366,22 @@ function shortages(situation: Situation): Cause[] {
   const short = ranges.filter(({ start, primaries }) =>
     !lost.has(start) && hasRemovedOwner(primaries, situation)
   );
-  const removed = new Set(
-    short.flatMap(({ primaries }) => primaries.filter((id) => !members.has(id))),
-  );
+  const removed = [
+    ...new Set([
+      ...short.flatMap(({ primaries }) => primaries),
+      ...[...members.values()].flatMap((report) => report?.recovery.unchecked ?? []),
+    ]),
+  ].filter((id) => !members.has(id)).sort();
   return present<Cause>(
-    short.length > 0 && {
+    removed.length > 0 && {
       code: "copying",
-      nodes: [...removed].sort(),
-      cause: `the copies of ${listed([...removed].sort())} are being made anew after a removal`,
-      details: [`Left: ${formatRanges({ ranges: short.length, share: shareOf(short) })}.`],
+      nodes: removed,
+      cause: `the copies of ${listed(removed)} are being made anew after a removal`,
+      details: [
+        short.length > 0
+          ? `Left: ${formatRanges({ ranges: short.length, share: shareOf(short) })}.`
+          : "That ends when every member has confirmed that it has kept its own disk.",
+      ],
     },
     members.size < n && {
       code: "too-few-members",

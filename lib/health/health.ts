@@ -33,6 +33,7 @@ export interface MemberReport {
     readonly restoring?: string | undefined;
     readonly otherSide?: readonly NodeId[] | undefined;
     readonly neverComplete?: readonly Position[] | undefined;
+    readonly unchecked?: readonly NodeId[] | undefined;
     readonly doubtful?: readonly Position[] | undefined;
     readonly missing?: readonly DiskName[] | undefined;
   };
@@ -141,7 +142,7 @@ export interface InDoubt {
   readonly starts: readonly Position[];
   /** The part of the ring that is in doubt, from 0 to 1. */
   readonly share: number;
-  /** The missing disks of the ranges in doubt and of the lost ranges, sorted by node. */
+  /** All missing disks that may have the only copies of writes, sorted by node. */
   readonly missing: readonly DiskName[];
 }
 

@@ -16,8 +16,8 @@ export interface Losses {
   readonly lost: Loss;
   readonly doubtful: Pick<InDoubt, "starts" | "share">;
   /**
-   * The missing disks of the lost ranges and of the ranges in doubt, as far as the nodes can name
-   * them.
+   * The missing disks, as far as the nodes can name them. If no range is lost or in doubt, these
+   * disks may still have had sloppy writes of any key.
    */
   readonly missing: readonly MissingDisk[];
 }
@@ -34,6 +34,10 @@ export function lossesOf(view: ClusterView): Losses {
 
 export function startsOf({ lost, doubtful }: Losses): Position[] {
   return [...lost.starts, ...doubtful.starts];
+}
+
+export function isLossPossible(losses: Losses): boolean {
+  return startsOf(losses).length > 0 || losses.missing.length > 0;
 }
 
 /** Returns the members whose earlier disks may still come back. */

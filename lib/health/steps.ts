@@ -16,6 +16,7 @@ import { quoted } from "../text/command.ts";
 import { listed, wordFor } from "../text/format.ts";
 import { areTombstonesMany } from "./backlog_words.ts";
 import { lackingIn } from "./health.ts";
+import { startsOf } from "./losses.ts";
 import { UPGRADE_STEP } from "./releases.ts";
 import { apartStep, mismatchStep, reuseStep } from "./restores.ts";
 import { sentences, type Situation, storeExport } from "./situation.ts";
@@ -215,7 +216,7 @@ function mergeOutdated(nodes: readonly NodeId[], situation: Situation, choice: s
 }
 
 /**
- * The step for ranges that are lost or in doubt. Nothing is reaped while disks are missing, so all
+ * The step for every loss and possible loss. Nothing is reaped while disks are missing, so all
  * keys of a missing disk can be imported safely. Older data could bring deleted keys back, so it is
  * imported with `--only-lost`.
  */
@@ -241,9 +242,10 @@ const bringDisksBack: Step = onceAllServe((_, situation) => {
     isLate && "Start no node on a snapshot that the restore lacked. If one has set it aside as " +
         `outdated${situation.paths(outdated, "outdated-store")}, merge that file.`,
     outdated.length > 0 && !isLate && `An outdated file is no such disk: ${outdatedStep}.`,
-    "Import your last export too, if you have not, with " +
-      `${situation.admin("import --only-lost --in FILE")}.`,
-    "In lost ranges, older data can bring back keys that were deleted since.",
+    startsOf(situation.losses).length > 0 &&
+      "Import your last export too, if you have not, with " +
+        `${situation.admin("import --only-lost --in FILE")}. ` +
+        "In lost ranges, older data can bring back keys that were deleted since.",
   ) +
     `\nLast, ${situation.admin("accept-loss")} ` +
     "gives up for good the writes that are still missing.";
@@ -334,6 +336,7 @@ export const STEPS = {
   "too-few-members": () =>
     `Start more nodes, each with a new --id, its own --url and the cluster's ${JOIN_FLAGS}.`,
   "ranges-in-doubt": withRestoreAdvice(bringDisksBack),
+  "loss-possible": withRestoreAdvice(bringDisksBack),
   "recovering": unlessRestoring(wait),
   "copying": onceAllServe((_, situation) =>
     `Wait for ${situation.admin("transfers --watch")} to end.`

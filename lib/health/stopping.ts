@@ -62,6 +62,7 @@ const CURES: readonly FindingCode[] = [
   "unreachable",
   "copies-refused",
   "ranges-in-doubt",
+  "loss-possible",
 ];
 
 /**

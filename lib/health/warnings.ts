@@ -16,6 +16,7 @@ export const WARNING_CODES = [
   "outdated-store",
   "ranges-lost",
   "ranges-in-doubt",
+  "loss-possible",
   "keys-near-limit",
   "keys-at-limit",
   "copies-refused",

@@ -44,11 +44,16 @@ const recovery = z.object(
     ).exactOptional(),
     neverComplete: z.array(position)
       .describe("The starts of its ranges that this disk has never had whole").exactOptional(),
+    unchecked: nodeIds(
+      "The nodes that have lost a disk or were removed, until every member has said whether it has lost a disk too",
+    ).exactOptional(),
     doubtful: z.array(position).describe(
       "The starts of the cluster's ranges that may lack writes, as W of their disks were missing at once",
     ).exactOptional(),
     missing: z.array(z.object({ id: nodeId, dataId: text() }))
-      .describe("The missing disks of those ranges: the node, and its data directory")
+      .describe(
+        "The missing disks that may have the only copies of writes: the node, and its data directory",
+      )
       .exactOptional(),
     lacksSnapshots: flag("Some of them were missing at the last restore already").exactOptional(),
   } satisfies FieldsOf<RecoveryState>,

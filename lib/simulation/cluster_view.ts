@@ -4,13 +4,12 @@
  */
 import {
   type ClusterView,
-  doubtOf,
-  lossOf,
   type MemberReport,
   rangeViewsOf,
   shortfallWithout,
 } from "../health/health.ts";
 import { isHealthy } from "../health/findings.ts";
+import { isLossPossible, lossesOf, startsOf } from "../health/losses.ts";
 import type { Replica } from "../dynamo/replica.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import type { Machine } from "./world/machine.ts";
@@ -88,8 +87,8 @@ export function verdictOn(world: World, turn: number, eraPeak: number): Verdict 
 }
 
 /**
- * Does what `admin accept-loss` does. Returns false if no range is lost or in doubt, or if there is
- * no view of the cluster.
+ * Does what `admin accept-loss` does. Returns false if no loss is possible, or if there is no view
+ * of the cluster.
  */
 export function acceptLoss(world: World): boolean {
   const owners = world.machines.filter(({ replica }) => {
@@ -97,14 +96,16 @@ export function acceptLoss(world: World): boolean {
     return neverComplete !== undefined || doubtful !== undefined;
   });
   const view = owners.length === 0 ? null : clusterViewOf(world);
-  const ranges = view === null ? [] : [...lossOf(view).starts, ...doubtOf(view).starts];
-  if (ranges.length === 0) return false;
+  const losses = view && lossesOf(view);
+  if (losses === null || !isLossPossible(losses)) return false;
   world.driver.witness?.lossAccepted?.(world.now);
   for (const { index: node, boot } of owners) {
-    const request = { method: "loss.accept", ranges } as const;
-    const event = { kind: "admin", id: world.router.nextId(), request } as const;
-    const route = { kind: "discarded" } as const;
-    world.schedule(world.now, { kind: "arrival", node, boot, event, route, ready: false });
+    for (const ranges of [startsOf(losses), []]) {
+      const request = { method: "loss.accept", ranges } as const;
+      const event = { kind: "admin", id: world.router.nextId(), request } as const;
+      const route = { kind: "discarded" } as const;
+      world.schedule(world.now, { kind: "arrival", node, boot, event, route, ready: false });
+    }
   }
   return true;
 }

@@ -39,14 +39,14 @@ const PAUSE_MS = 60_000;
  */
 const LOSSES = [{
   condition: "loss",
-  code: "ranges-lost",
+  codes: ["ranges-lost"],
   over: "no range of the node is lost",
   why: "it has copied them from a complete disk, or has handed them over, or the loss was " +
     "accepted at another member",
 }, {
   condition: "doubt",
-  code: "ranges-in-doubt",
-  over: "no range is in doubt",
+  codes: ["ranges-in-doubt", "loss-possible"],
+  over: "no range is in doubt, and no disk is missing",
   why: "enough disks are back, or the loss was accepted at another member",
 }] as const;
 
@@ -223,14 +223,18 @@ export class ChangeLog {
     const losses = ownLosses(replica);
     const isFinal = replica.recovery.status === "settled" && replica.ring.steps.length === 0;
     const counts = { loss: losses.lost.starts.length, doubt: losses.missing.length };
-    for (const { condition, code, over, why } of LOSSES) {
+    for (const { condition, codes, over, why } of LOSSES) {
       const count = counts[condition];
       const isNews = count > loggedCounts[condition] && (isFinal || loggedCounts[condition] === 0);
       if (isNews || count < loggedCounts[condition]) loggedCounts[condition] = count;
       if (count === 0) this.end(condition, `${over}: ${whyOver ?? why}`);
       if (!isNews) continue;
       if (!this.since.has(condition)) this.since.set(condition, performance.now());
-      for (const { text } of lossWarnings(losses).filter((each) => each.code === code)) {
+      for (
+        const { text } of lossWarnings(losses).filter(({ code }) =>
+          codes.some((each) => each === code)
+        )
+      ) {
         this.log.error(text, { event: `${condition}-began` });
       }
     }

@@ -27,7 +27,7 @@ export function ownLosses({ lostRanges, recovery, membership }: Replica): Losses
 }
 
 /**
- * Returns a warning if any of the node's ranges is lost, and a warning if any range is in doubt.
+ * Returns a warning if any of the node's ranges is lost, and one if other writes may be.
  */
 export function lossWarnings({ lost, doubtful, missing }: Losses): Warning[] {
   const extent = ({ starts, share }: typeof doubtful): string =>
@@ -42,6 +42,10 @@ export function lossWarnings({ lost, doubtful, missing }: Losses): Warning[] {
     const text = `${extent(doubtful)} may lack acknowledged writes that are only on the missing ` +
       `disks of ${namesOf(missing)}. Reaping has stopped`;
     warnings.push({ code: "ranges-in-doubt", text });
+  } else if (missing.length > 0) {
+    const text = "sloppy writes of any key may be only on the missing disks of " +
+      `${namesOf(missing)}. Reaping has stopped`;
+    warnings.push({ code: "loss-possible", text });
   }
   return warnings;
 }

@@ -117,7 +117,7 @@ function addState(registry: Registry, service: NodeService): void {
   );
   const disks = new Gauge({
     name: "dynamo_missing_disk",
-    help: "1 for each disk that ranges in doubt wait for",
+    help: "1 for each missing disk that may have the only copies of writes",
     labelNames: ["owner", "directory"],
     registers: [registry],
   });

@@ -17,7 +17,8 @@ export function acceptLossRoutes(service: NodeService): JsonRoutes {
         "counts as complete from then on, so a key that it lacks is absent. Send the request to " +
         "each owner, and name only ranges that all their owners list there. A doubt ends, for " +
         "the whole cluster, if all its ranges are named: name all of `recovery.doubtful`, at a " +
-        "member that has copied them. `admin accept-loss` does all that.",
+        "member that has copied them. An empty list gives up the sloppy writes of the disks in " +
+        "`recovery.missing`. `admin accept-loss` does all that.",
       body: { example: { ranges: ["0".repeat(32)] }, required: true, bytesMax: BODY_BYTES_MAX },
       answers: {
         200: "The acceptance is durable",

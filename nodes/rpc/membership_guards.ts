@@ -128,6 +128,7 @@ export const STORED_MEMBERSHIP: g.Guard<MembershipDocument> = g.object({
   replaced: g.optional(LIFE),
   olderThan: g.optional(g.list(g.COUNT, MEMBERS_LIMIT)),
   doubts: g.optional(DOUBTS),
+  unchecked: g.optional(MISSING_DISKS),
   returnedAt: g.optional(g.NUMBER),
   unfinishedRestore: g.optional(g.TEXT),
 });

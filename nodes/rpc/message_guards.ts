@@ -202,6 +202,7 @@ const RESULT = g.variants<Result, "status">("status", {
     ),
     neverComplete: g.optional(g.list(POSITION)),
     blank: g.FLAG,
+    unchecked: g.optional(MISSING_DISKS),
     doubts: g.optional(DOUBTS),
     w: g.optional(g.COUNT),
   }),

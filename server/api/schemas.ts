@@ -247,7 +247,9 @@ export const LostRanges = z.object({
 });
 
 export const doubtful = LostRanges.nullable().openapi({
-  description: "The ranges that may lack writes which only missing disks have; null if none",
+  description:
+    "The ranges that may lack writes which only missing disks have. It has 0 ranges if those are " +
+    "sloppy writes of any key, and is null if no writes are in doubt",
 });
 
 export const Cluster = z.object({

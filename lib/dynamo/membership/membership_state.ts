@@ -102,6 +102,8 @@ export interface MembershipDocument {
   readonly replaced?: Life;
   /** The boot numbers of up to 16 starts of this node whose data this disk was found to lack. */
   readonly olderThan?: readonly number[];
+  /** The missing disks that this node has yet to check: see `recovery/loss_check.ts`. */
+  readonly unchecked?: readonly MissingDisk[];
   /** The cluster's record of possible data loss from missing disks: see `recovery/doubts.ts`. */
   readonly doubts?: DoubtRecord;
   /**

@@ -15,6 +15,7 @@ import type { Life, LifeStatus } from "../types/life.ts";
 import type { PeerReply, RequestOf } from "../types/peer_messages.ts";
 import type { DiskStateKeeper } from "./disk_state.ts";
 import { toldEpochOf } from "./registration.ts";
+import { isTrusted, servingOf } from "./trust.ts";
 
 export class BootCheck {
   readonly kind = "boot-check";
@@ -116,12 +117,14 @@ export class BootChecks {
     // The answer reports the era (the counter for reaping tombstones) only as saved. `blank` warns
     // the caller that an era of 0 may be wrong: this node has not learned or saved the era yet.
     const isBlank = (trust.age === "blank" || node.membership.era > 0) && (state.era ?? 0) === 0;
+    const knowsItsDisk = suspicion === null && isTrusted(servingOf(trust));
     return {
       status: "boot",
       remembered: node.lives.toTell(from, asked.life),
       life: disk.life,
       lifeStatus: suspicion === null ? disk.status : "recovering",
       ...(neverComplete.length === 0 ? {} : { neverComplete }),
+      ...(knowsItsDisk ? { unchecked: node.recovery.missingDisks } : {}),
       ...(isBlank ? { blank: true } : {}),
       ...(parts.length === 0 ? {} : { membership: { parts, state: entriesIn(state, parts) } }),
       ...(record === undefined ? {} : { doubts: record }),

@@ -26,7 +26,7 @@ import type { Position } from "../ring/position.ts";
 import type { DoubtRecord, MissingDisk } from "../types/doubt.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { BootChecks } from "./boot_checks.ts";
-import { W_MIN } from "./doubts.ts";
+import { startsOf, W_MIN } from "./doubts.ts";
 import { removedDisks, verdictOf } from "./lives.ts";
 
 export class Copying {
@@ -196,7 +196,7 @@ export class Copying {
    */
   learn(record: DoubtRecord): boolean {
     const { config, recovery: { doubts, holdings }, ring, self } = this.node;
-    const isNamed = !holdings.isAllComplete && doubts.missing.some(({ id }) => id === self);
+    const isNamed = !holdings.isAllComplete && doubts.hasRangesFor(self);
     const doubted = new Set(holdings.isAllComplete ? [] : doubts.startsIn(ring));
     if (!doubts.merge(record)) return false;
     for (const start of doubted.size === 0 ? [] : doubts.startsIn(ring)) doubted.delete(start);
@@ -254,8 +254,8 @@ export class Copying {
       holdings.setComplete(start, true);
       if (holdings.copies.get(start)?.reason === "loss") holdings.end(start);
     }
-    const doubtful = doubts.accept(named, ring);
-    if (doubtful.length > 0) this.checks.tell(peers);
-    return [...new Set([...lost, ...doubtful])].toSorted();
+    const ended = doubts.accept(named, ring);
+    if (ended.length > 0) this.checks.tell(peers);
+    return [...new Set([...lost, ...ended.flatMap((doubt) => startsOf(doubt, ring))])].toSorted();
   }
 }

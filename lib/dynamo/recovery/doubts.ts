@@ -1,7 +1,8 @@
 /**
  * Keeps the cluster's *doubts*. A doubt names ranges of which W disks (at least two) were missing
  * at the same time, so that acknowledged writes may be only on those disks. See "Ranges in doubt"
- * in docs/design.md.
+ * in docs/design.md. A doubt without ranges is a *possible loss*: the disks may have had sloppy
+ * writes of any key (`loss_check.ts`). It holds reaping back like any doubt, but affects no request.
  *
  * A doubt changes in three ways: it gains ranges, its disks come back, and it ends. A merge undoes
  * none of these changes. So the nodes' records of doubts merge in any order, and a node that has
@@ -79,6 +80,12 @@ export class Doubts {
     return this.open.size === 0 ? [] : distinct([...this.open.values()].flatMap(missingOf));
   }
 
+  /** True if ranges are in doubt for a disk of this node that has not come back. */
+  hasRangesFor(node: NodeId): boolean {
+    return [...this.open.values()]
+      .some((doubt) => doubt.ranges.length > 0 && missingOf(doubt).some(({ id }) => id === node));
+  }
+
   /** Returns the sorted starts of the ring's ranges that overlap a possible loss of writes. */
   startsIn(ring: Ring): Position[] {
     return [...new Set([...this.open.values()].flatMap((doubt) => startsOf(doubt, ring)))]
@@ -124,6 +131,18 @@ export class Doubts {
     return version === 0 ? "new" : "wider";
   }
 
+  /**
+   * Records a possible loss if the disks belong to at least `w` nodes, and returns true if it is
+   * new. All nodes that find the same disks give it the same id, so it stays ended once it has ended.
+   */
+  raiseWithoutRanges(found: readonly MissingDisk[], w: number): boolean {
+    const disks = distinct(found);
+    const id = fingerprintOfAll([{ w }], disks);
+    if (nodesOf(disks) < w || this.open.has(id) || this.ended.has(id)) return false;
+    this.open.set(id, { id, w, disks, ranges: [], version: 1 });
+    return true;
+  }
+
   /** Merges a peer's reports of possible data loss, and returns true if anything was new. */
   merge({ open, ended }: DoubtRecord): boolean {
     const before = JSON.stringify(this.record);
@@ -147,15 +166,23 @@ export class Doubts {
 
   /**
    * Ends each report of possible data loss (a doubt) whose ranges are all in `named`, and returns
-   * the starts of those ranges.
+   * those doubts. A doubt without ranges ends if no range is named, or if the other doubts that end
+   * name all its missing disks.
    */
-  accept(named: ReadonlySet<Position>, ring: Ring): Position[] {
-    return [...this.open.values()].flatMap((doubt) => {
-      const starts = startsOf(doubt, ring);
-      if (!starts.every((start) => named.has(start))) return [];
-      this.end(doubt.id);
-      return starts;
-    });
+  accept(named: ReadonlySet<Position>, ring: Ring): RangeDoubt[] {
+    const open = [...this.open.values()];
+    const ofRanges = open.filter((doubt) =>
+      doubt.ranges.length > 0 && startsOf(doubt, ring).every((start) => named.has(start))
+    );
+    const isGivenUp = ({ id, dataId }: MissingDisk): boolean =>
+      named.size === 0 ||
+      ofRanges.some(({ disks }) => disks.some((disk) => disk.id === id && disk.dataId === dataId));
+    const others = open.filter((doubt) =>
+      doubt.ranges.length === 0 && missingOf(doubt).every(isGivenUp)
+    );
+    const accepted = [...ofRanges, ...others];
+    for (const { id } of accepted) this.end(id);
+    return accepted;
   }
 
   private update(doubt: RangeDoubt, isBack: (disk: MissingDisk, i: number) => boolean): void {
@@ -192,7 +219,7 @@ function distinct(disks: readonly MissingDisk[]): MissingDisk[] {
   return [...new Map(named)].toSorted(([a], [b]) => compareText(a, b)).map(([, disk]) => disk);
 }
 
-function startsOf({ ranges }: RangeDoubt, ring: Ring): Position[] {
+export function startsOf({ ranges }: RangeDoubt, ring: Ring): Position[] {
   return ranges.flatMap((range) => ring.partsOf(range))
     .map(({ start }) => ring.range(ring.rangeAt(start)).start);
 }

@@ -53,6 +53,11 @@ export class Recovery {
    */
   readonly entryHolders = new Map<NodeId, number>();
   /**
+   * This node's earlier disks and those of removed members, until every member has said whether it
+   * has lost a disk too (`loss_check.ts`). The list is saved.
+   */
+  unchecked: readonly MissingDisk[];
+  /**
    * The time from which this node keeps the era (the counter for reaping tombstones) from advancing
    * for `tombstoneGraceMs`, so that missing disks can return before they become outdated. The time
    * is saved, and is set in three cases:
@@ -100,6 +105,7 @@ export class Recovery {
     this.holdings = new Holdings(membership, self, stored ?? {}, isFirst || wasEverSettled(boot));
     this.doubts = new Doubts(stored?.doubts, this.config.w);
     this.returnedAt = stored?.returnedAt;
+    this.unchecked = stored?.unchecked ?? [];
   }
 
   get trust(): Trust {
@@ -112,11 +118,16 @@ export class Recovery {
     return effects;
   }
 
+  /**
+   * False while a refill may still go by the old ring of a former member. A member's answer then
+   * brings removals that were made up for long ago, and those must not count as missing disks.
+   */
+  get hasCaughtUp(): boolean {
+    return this.knowsItsRanges && this.rollCall.isAnsweredByMember;
+  }
+
   onRing(before: Ring, after: Ring): void {
-    // A refill may begin on the old ring of a former member. A member's answer then brings removals
-    // that were made up for long ago, and those must not count as missing disks.
-    const hasCaughtUp = this.knowsItsRanges && this.rollCall.isAnsweredByMember;
-    const stage = this.cause === null ? "done" : hasCaughtUp ? "filling" : "untold";
+    const stage = this.cause === null ? "done" : this.hasCaughtUp ? "filling" : "untold";
     this.holdings.onRing(before, after, stage);
     if (!this.membership.isActive(this.boot.self)) this.wasInStep = false;
     const { peers } = this.membership;
@@ -248,8 +259,9 @@ export class Recovery {
    * eras later it would be rejected as outdated.
    */
   holdsErasBack(now: Micros): boolean {
-    const { doubts, holdings, returnedAt = -Infinity, config } = this;
+    const { boot, doubts, holdings, returnedAt = -Infinity, config, unchecked } = this;
     return this.cause !== null || doubts.areOpen || holdings.neverComplete.length > 0 ||
+      unchecked.some(({ id }) => id === boot.self) ||
       Math.abs(now - returnedAt) < config.tombstoneGraceMs * MICROS_PER_MS;
   }
 
@@ -259,8 +271,6 @@ export class Recovery {
    * of owners that were removed without a successor.
    */
   makesUpFor(start: Position): readonly MissingDisk[] {
-    const { self: id, dataId } = this.boot;
-    const serving = servingOf(this.current);
     const copy = this.holdings.copies.get(start);
     // An owner that has left still has its disk, so that disk does not count as missing, unless the
     // membership names another directory for that node.
@@ -268,16 +278,30 @@ export class Recovery {
       this.membership.isGone(disk.id) ||
       this.membership.entry(disk.id)?.member.dataId !== disk.dataId
     );
-    if (copy?.reason !== "refill" || !isFilling(serving) || serving.replaced === null) {
-      return removed;
-    }
+    return copy?.reason === "refill" ? [...this.earlierDisks, ...removed] : removed;
+  }
+
+  /** The missing disks that this node answers for in the search for a possible loss. */
+  get missingDisks(): readonly MissingDisk[] {
+    return [...this.unchecked, ...this.replacedDisks];
+  }
+
+  /** The disks whose place this disk takes in the refill that is under way. */
+  get replacedDisks(): readonly MissingDisk[] {
+    return this.isAdmittedAnew ? [] : this.earlierDisks;
+  }
+
+  private get earlierDisks(): MissingDisk[] {
+    const { self: id, dataId } = this.boot;
+    const serving = servingOf(this.current);
+    if (!isFilling(serving) || serving.replaced === null) return [];
     // A node can lose a second disk while it copies its data back. If n1 lost disk A, and then disk
     // B before B was refilled, peers remember B while the membership still names A. Both disks may
     // hold writes, so both count as missing.
     const registered = this.membership.entry(id)?.member.dataId ?? dataId;
     const isEarlier = registered !== dataId && registered !== serving.replaced.dataId;
     const own = [serving.replaced, ...isEarlier ? [lifeOfDirectory(registered)] : []];
-    return [...own.map((life) => ({ id, ...life })), ...removed];
+    return own.map((life) => ({ id, ...life }));
   }
 
   /**
@@ -295,7 +319,7 @@ export class Recovery {
   /** Returns what recovery saves in the membership document, together with the ring. */
   document(): Partial<MembershipDocument> {
     const { current: { age, olderThan }, doubts: { record }, holdings, returnedAt } = this;
-    const { unfinishedRestore } = this;
+    const { unchecked, unfinishedRestore } = this;
     const serving = servingOf(this.current);
     const replaced = isFilling(serving) && !this.isAdmittedAnew ? serving.replaced : null;
     return {
@@ -309,6 +333,7 @@ export class Recovery {
       ...(replaced === null ? {} : { replaced }),
       ...(olderThan.length === 0 ? {} : { olderThan }),
       ...(record === undefined ? {} : { doubts: record }),
+      ...(unchecked.length === 0 ? {} : { unchecked }),
       ...(returnedAt === undefined ? {} : { returnedAt }),
       ...(unfinishedRestore === undefined ? {} : { unfinishedRestore }),
     };

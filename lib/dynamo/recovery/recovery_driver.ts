@@ -25,6 +25,7 @@ import { DiskAge } from "./disk_age.ts";
 import { DiskEvidence } from "./disk_evidence.ts";
 import { DiskStateKeeper } from "./disk_state.ts";
 import { witnessesOf } from "./lives.ts";
+import { LossCheck } from "./loss_check.ts";
 import { LostFences } from "./lost_fences.ts";
 import { isUnremembered } from "./older_releases.ts";
 import { recoveryStateOf } from "./recovery_state.ts";
@@ -47,6 +48,7 @@ export class RecoveryDriver {
   readonly timelines: Timelines;
   private readonly checks: BootChecks;
   private readonly evidence: DiskEvidence;
+  private readonly lossCheck: LossCheck;
   private readonly lostFences: LostFences;
   /** The digest of the last saved membership. Without gossip, peers are told when it changes. */
   private toldDigest: string;
@@ -65,6 +67,7 @@ export class RecoveryDriver {
     this.restore = new Restore(node, this);
     this.timelines = new Timelines(node, this.checks, this);
     this.evidence = new DiskEvidence(node, this.disk, this);
+    this.lossCheck = new LossCheck(node, this.checks);
     this.lostFences = new LostFences(node);
     this.toldDigest = node.registry.durable.digest;
     rangeReceiver.recovery = this;
@@ -72,13 +75,18 @@ export class RecoveryDriver {
   }
 
   get state(): RecoveryState {
-    return recoveryStateOf(this.node, this.restore, this.copying);
+    return recoveryStateOf(this.node, this.restore, this.copying, this.lossCheck);
   }
 
   on(event: TrustEvent): void {
     const { recovery, registry } = this.node;
     const { trust } = recovery;
-    for (const effect of recovery.apply(event)) this.carryOut(effect);
+    const { replacedDisks } = recovery;
+    const effects = recovery.apply(event);
+    // The disk may be a backup, whose unchecked disks were checked long ago.
+    if (effects.includes("refill")) this.lossCheck.clear();
+    for (const effect of effects) this.carryOut(effect);
+    if (recovery.cause === null) this.lossCheck.add(replacedDisks);
     const mayChangeDocument = event.kind === "other-disk" || event.kind === "dated";
     if (mayChangeDocument && recovery.trust !== trust && recovery.trust.age !== "first") {
       registry.save();
@@ -163,6 +171,7 @@ export class RecoveryDriver {
     this.checks.onRing();
     this.lostFences.onRing(before, after);
     this.copying.onRing();
+    this.lossCheck.onRing();
     this.evidence.judgeDirectory();
     this.wake();
   }
@@ -206,8 +215,9 @@ export class RecoveryDriver {
     this.advance();
   }
 
-  private onAnswer({ peer, toldEpoch }: BootCheck, answer: BootAnswer): void {
+  private onAnswer(check: BootCheck, answer: BootAnswer): void {
     const { node } = this;
+    const { peer, toldEpoch } = check;
     const { boot, config, membership, recovery: { rollCall, doubts } } = node;
     rollCall.noteAnswer();
     if (answer.membership !== undefined) this.gossipDriver.reconcile(peer, answer.membership);
@@ -229,6 +239,7 @@ export class RecoveryDriver {
     this.on({ kind: remembers || isEnough ? "remembered" : "answered" });
     this.learnDoubts(peer, answer.doubts);
     this.copying.onAnswer(peer, answer.neverComplete);
+    if (isMember) this.lossCheck.onAnswer(check, answer);
   }
 
   private learnDoubts(peer: NodeId, record: DoubtRecord | undefined): void {
@@ -328,6 +339,7 @@ export class RecoveryDriver {
       registerDirectory(node);
       if (isRegistered(node)) this.on({ kind: "saved" });
     }
+    this.lossCheck.advance();
     if (this.gossipDriver.status !== disk.status) this.announce();
     this.wake();
   }
@@ -389,6 +401,7 @@ export class RecoveryDriver {
     } else if (!node.removal.isOut) {
       if (this.needsAnswers) checks.ask(rollCall.unheardOf(peers));
       checks.ask([...checks.owedNews, ...unawareOf(node)]);
+      this.lossCheck.ask();
       this.copying.poll(doubts.areOpen || trust.age === "blank");
     }
     this.advance();
@@ -411,7 +424,7 @@ export class RecoveryDriver {
     if (node.removal.isOut) return trust.state === "suspect" || node.recovery.isApart;
     return this.needsAnswers || doubts.areOpen || holdings.copies.size > 0 ||
       holdings.neverComplete.length > 0 || this.checks.owedNews.size > 0 ||
-      unawareOf(node).length > 0;
+      unawareOf(node).length > 0 || this.lossCheck.unchecked.length > 0;
   }
 
   get isAtRest(): boolean {

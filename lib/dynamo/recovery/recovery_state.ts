@@ -2,6 +2,7 @@
 import type { NodeContext } from "../node_context.ts";
 import type { RecoveryState } from "../types/boot.ts";
 import type { Copying } from "./copying.ts";
+import type { LossCheck } from "./loss_check.ts";
 import type { Restore } from "./restore.ts";
 
 /**
@@ -19,6 +20,7 @@ export function recoveryStateOf(
   node: NodeContext,
   restore: Restore,
   copying: Copying,
+  { unchecked, unheard }: LossCheck,
 ): RecoveryState {
   const { membership, recovery, ring } = node;
   const { doubts, holdings, restoring, waitingFor } = recovery;
@@ -43,7 +45,8 @@ export function recoveryStateOf(
     status: isSettled ? "settled" : isDone || "cause" in trust ? "recovering" : "unconfirmed",
     cause: !isDone && "cause" in trust ? trust.cause : null,
     ranges: copies.size,
-    waitingFor: isSettled || waitingFor.length > 0 ? waitingFor : membership.peers,
+    waitingFor: waitingFor.length > 0 ? waitingFor : isSettled ? unheard : membership.peers,
+    ...(unchecked.length === 0 ? {} : { unchecked }),
     ...(lacksSnapshots ? { lacksSnapshots } : {}),
     ...(neverComplete.length === 0 ? {} : { neverComplete }),
     ...(doubts.areOpen ? { doubtful: doubts.startsIn(ring), missing: [...missing.values()] } : {}),

@@ -120,9 +120,14 @@ export interface RecoveryState {
   readonly otherSide?: readonly NodeId[];
   /** The starts of this node's ranges that its disk may not have got in full; absent if none. */
   readonly neverComplete?: readonly Position[];
-  /** The starts of the cluster's ranges that may lack writes of missing disks; absent if none. */
+  /**
+   * The nodes whose disks have gone missing, until every member has said whether it has lost a disk
+   * too (`recovery/loss_check.ts`); absent if none.
+   */
+  readonly unchecked?: readonly NodeId[];
+  /** The starts of the cluster's ranges that may lack writes of the disks in `missing`. */
   readonly doubtful?: readonly Position[];
-  /** The missing disks that may hold writes which the ranges in `doubtful` lack. */
+  /** The missing disks that may have the only copies of acknowledged writes; absent if none. */
   readonly missing?: readonly DiskName[];
   /**
    * True if an empty disk took the place of a disk in `missing` at the last restore from snapshots.

@@ -14,6 +14,7 @@ export interface RangeDoubt {
   /** The ranges stop being in doubt once the disks of fewer than this many nodes are missing. */
   readonly w: number;
   readonly disks: readonly MissingDisk[];
+  /** Empty if the disks may have had sloppy writes of any range. */
   readonly ranges: readonly Interval[];
   /**
    * The version of `ranges`. Only the node that first declared them in doubt adds ranges, and it

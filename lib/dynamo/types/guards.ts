@@ -141,6 +141,8 @@ export const GUARDS = [
   "fences-lost",
   /** Keeps a write's possible loss from going unreported when W disks (at least 2) are missing. */
   "disks-missing",
+  /** Keeps the loss of a sloppy write from going unreported when its two disks share no range. */
+  "member-unheard",
   /** Keeps a missing disk that returns from undoing a delete that was made without a context. */
   "delete-in-doubt",
   /** Keeps a warning of data loss from ending while a returned disk has a write's only copy. */

@@ -375,6 +375,11 @@ export type PeerReply =
      * Its era 0 then means "unknown".
      */
     readonly blank?: true;
+    /**
+     * The missing disks that the callee has yet to check (`recovery/loss_check.ts`), and the one
+     * whose place its refill takes. Absent while the callee does not know whether it has lost a disk.
+     */
+    readonly unchecked?: readonly MissingDisk[];
     readonly doubts?: DoubtRecord;
     readonly w?: number;
   }

@@ -90,7 +90,7 @@ function lossesIn(world: Run["simulation"]): Pick<Frame, "losses"> {
   const { starts, missing } = doubtOf(view);
   const doubtful = starts.length;
   const lost = lossOf(view).starts.length;
-  if (lost + doubtful === 0) return {};
+  if (lost + doubtful + missing.length === 0) return {};
   return { losses: { lost, doubtful, missing: [...new Set(missing.map(({ id }) => id))] } };
 }
 
