@@ -193,7 +193,7 @@ groups:
       # The warning codes that this rule excludes have their own rules.
       - alert: DynamoWarning
         expr: >-
-          dynamo_warnings{code!~"storage-failing|store-gone|record-unreadable|ranges-lost|ranges-in-doubt|keys-.*-limit|.*-overdue|certificate-expir.*"}
+          dynamo_warnings{code!~"storage-failing|store-gone|record-unreadable|ranges-lost|ranges-in-doubt|loss-possible|keys-.*-limit|.*-overdue|certificate-expir.*"}
           > 0
         for: 5m
         labels: { severity: warning }

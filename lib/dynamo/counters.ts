@@ -89,6 +89,10 @@ export interface ReplicaStats {
   readonly reaping: {
     /** True if this node lets no tombstone go, because a missing disk may still return. */
     readonly awaitsDisk: boolean;
+    /** True if this node lets no tombstone go, because of a clock that differs from its own. */
+    readonly awaitsClocks: boolean;
+    /** How far each peer's clock is ahead of this node's. */
+    readonly clockOffsets: readonly (readonly [peer: string, aheadMs: number])[];
     readonly objection: Objection | null;
   };
   /** Up to 100 keys that had at least `siblingsWarn` siblings after their last change here. */

@@ -21,6 +21,7 @@ import { Census } from "./records/census.ts";
 import { DiskLatency } from "./records/disk_latency.ts";
 import { HintBook } from "./records/hints.ts";
 import { LocalRecords } from "./records/local_records.ts";
+import { ClockWatch } from "./repair/clock_watch.ts";
 import { PeerLives } from "./recovery/lives.ts";
 import { Recovery } from "./recovery/recovery.ts";
 import { TombstoneWatch } from "./repair/tombstone_watch.ts";
@@ -57,6 +58,7 @@ export class NodeContext {
   readonly removal: Removal;
   /** The last known boot and disk state of each peer, which expose a restart on an older disk. */
   readonly lives: PeerLives;
+  readonly clocks: ClockWatch = new ClockWatch(this);
   /** How many changes the disk had committed at the boot, or when a record was last stored. */
   writes: number;
   /**

@@ -62,6 +62,7 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
     removed: "answered",
     answer: ({ node, gossipDriver }, id, request, from) => {
       node.recovery.doubts.onPeerW(from, request.w);
+      node.clocks.onTimeOf(from, request.time);
       gossipDriver.onCounts(id, request);
     },
   },
@@ -122,7 +123,10 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
   "tree.keys": { legs: OTHER, showsDisk: true, answer: onTreeRequest },
   "reap.ask": {
     legs: OTHER,
-    answer: ({ reaping }, id, request) => reaping.answers.onAsk({ request: id }, request),
+    answer: ({ node, reaping }, id, request, from) => {
+      node.clocks.onTimeOf(from, request.time);
+      reaping.answers.onAsk({ request: id }, request);
+    },
   },
   "reap.mark": {
     legs: OTHER,

@@ -24,7 +24,12 @@ export function statsOf(parts: Parts, completions: StorageCompletions): ReplicaS
     keysHandled: parts.antiEntropy.keysHandled,
     keys: census.counts,
     isDiskSlow: disk.wasSlow(now),
-    reaping: { awaitsDisk: recovery.holdsErasBack(now), objection: parts.reaping.objection },
+    reaping: {
+      awaitsDisk: recovery.holdsErasBack(now),
+      awaitsClocks: parts.node.clocks.holdsReapingBack(now),
+      clockOffsets: parts.node.clocks.offsets,
+      objection: parts.reaping.objection,
+    },
     crowdedKeys: completions.crowdedKeys(),
     twinKeys: completions.twinKeys(),
     counters: { ...counters },

@@ -36,6 +36,7 @@ export function obstacleTo(
   const ofMembers = down(membership.peers) ?? clause(refilling, "being refilled");
   if (ofMembers !== null) return ofMembers;
   if (reaping.awaitsDisk) return "a disk is missing, or has returned within the grace time";
+  if (reaping.awaitsClocks) return "clocks are far apart, or have been within the grace time";
   return ring.steps.length > 0 ? "the keys' ranges are moving" : null;
 }
 

@@ -365,6 +365,9 @@ export const STEPS = {
   "store-set-aside": (nodes, situation) =>
     `Once the cluster is healthy, delete that file${situation.paths(nodes, "store-set-aside")}, ` +
     "or move it elsewhere.",
+  "clock-differs": (nodes) =>
+    `Check the clock of ${listed(nodes)}. A node reads its machine's clock at its start, so ` +
+    "correct the clock and then restart the node. Reaping goes on one grace time later.",
   "keys-near-limit": (nodes, situation) =>
     `${makeRoom(nodes, situation)} More nodes help too, and so do deletes once they are reaped.`,
   "repair-overdue": unlessPaused(

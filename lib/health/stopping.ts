@@ -72,6 +72,7 @@ const RESTARTS: readonly FindingCode[] = [
   "keys-at-limit",
   "keys-near-limit",
   "restore-name-used",
+  "clock-differs",
   "settings-differ",
   "unknown-variable",
 ];

@@ -28,6 +28,7 @@ export const WARNING_CODES = [
   "repair-overdue",
   "scrub-overdue",
   "reaping-overdue",
+  "clock-differs",
   "settings-differ",
   "other-cluster",
   "claimed",

@@ -31,6 +31,7 @@ import { ForwardVerdicts } from "./forward_verdicts.ts";
 import { Host } from "./host.ts";
 import { KeyLimit } from "./key_limit.ts";
 import { KvGate } from "./kv_gate.ts";
+import { clockWarnings } from "./clock_warnings.ts";
 import { lossWarnings, ownLosses } from "./loss.ts";
 import { clusterIdsOf, openMethodsOf } from "./node_identity.ts";
 import { PeerContacts } from "./peer_contacts.ts";
@@ -325,7 +326,7 @@ export class NodeService {
    */
   warnings(namesKeys: boolean): Warning[] {
     const { replica, config } = this;
-    const { crowdedKeys, twinKeys } = replica.stats();
+    const { crowdedKeys, reaping, twinKeys } = replica.stats();
     return [
       ...this.storageWarnings,
       ...lossWarnings(ownLosses(replica)),
@@ -337,6 +338,7 @@ export class NodeService {
       ...this.contacts.warnings,
       ...this.reachability.warnings,
       ...this.transfers.warnings,
+      ...clockWarnings(reaping.clockOffsets),
       ...overdueWarnings(this.backlog()),
       ...siblingWarnings(config, crowdedKeys, namesKeys),
       ...twinWarnings(twinKeys, namesKeys),

@@ -130,6 +130,7 @@ export const STORED_MEMBERSHIP: g.Guard<MembershipDocument> = g.object({
   doubts: g.optional(DOUBTS),
   unchecked: g.optional(MISSING_DISKS),
   returnedAt: g.optional(g.NUMBER),
+  clocksAgreedMs: g.optional(g.NUMBER),
   unfinishedRestore: g.optional(g.TEXT),
 });
 

@@ -55,6 +55,7 @@ const KEY_DIGEST = g.tuple<KeyDigest>([KEY, HASH]);
 const ASKED_KEYS = g.list(KEY_DIGEST, ASKED_KEYS_LIMIT);
 const PLACE = g.object<KeyPlace>({ key: KEY, position: POSITION });
 const RANGE = { ...INTERVAL_FIELDS, epoch: EPOCH };
+const TIME = g.optional(g.NUMBER);
 const LIFE_STATUS = g.oneOf("unconfirmed", "recovering", "settled");
 const PART_DIGESTS = g.text(
   "the digests of its parts",
@@ -110,6 +111,7 @@ const PARAMS: g.Variants<Params, "method"> = {
     fingerprint: HASH,
     counts: COUNTS,
     membership: SHORT_TEXT,
+    time: TIME,
     w: g.optional(g.COUNT),
   }),
   "gossip": g.object({
@@ -122,6 +124,7 @@ const PARAMS: g.Variants<Params, "method"> = {
     status: LIFE_STATUS,
     membership: PART_DIGESTS,
     era: g.optional(g.COUNT),
+    time: TIME,
     doubts: g.optional(DOUBTS),
     w: g.optional(g.COUNT),
   }),
@@ -139,7 +142,7 @@ const PARAMS: g.Variants<Params, "method"> = {
   "range.confirm": g.object({ state: MEMBERSHIP }),
   "orphan.check": g.object({ keys: ASKED_KEYS }),
   "key.lookup": g.object({ position: POSITION, ringVersion: g.TEXT }),
-  "reap.ask": g.object({ plan: SHORT_TEXT, keys: ASKED_KEYS }),
+  "reap.ask": g.object({ plan: SHORT_TEXT, keys: ASKED_KEYS, time: TIME }),
   "reap.mark": g.object({ era: g.COUNT, plan: SHORT_TEXT, rounds: g.list(SHORT_TEXT) }),
   "reap.drop": g.object({ keys: ASKED_KEYS }),
   "tree.roots": g.object({

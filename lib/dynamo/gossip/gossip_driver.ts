@@ -126,6 +126,7 @@ export class GossipDriver {
     node.detector.forgetOthers(peers);
     this.gossip.keepOnly(peers);
     node.lives.keepOnly(peers);
+    node.clocks.keepOnly(peers);
     for (const peer of node.liveness.returned) {
       if (!peers.has(peer)) node.liveness.returned.delete(peer);
     }
@@ -214,7 +215,8 @@ export class GossipDriver {
     const membership = node.registry.durable.version;
     const counts = textOf(known.counts);
     const { toldW } = node.recovery.doubts;
-    this.begin(peer, { method: "gossip.counts", fingerprint, counts, membership, ...toldW }, known);
+    const told = { fingerprint, counts, membership, time: node.out.now, ...toldW };
+    this.begin(peer, { method: "gossip.counts", ...told }, known);
     node.counters.gossipRounds++;
   }
 

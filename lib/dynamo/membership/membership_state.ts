@@ -111,6 +111,8 @@ export interface MembershipDocument {
    * still return. `Recovery.returnedAt` says when the time is set.
    */
   readonly returnedAt?: Micros;
+  /** For how long the clocks have agreed, while reaping waits: see `repair/clock_watch.ts`. */
+  readonly clocksAgreedMs?: number;
   /** The name of a restore from snapshots that this disk has stored, while others may lack it. */
   readonly unfinishedRestore?: string;
 }

@@ -47,6 +47,7 @@ interface RegistryOwner {
   readonly knobs: { readonly toldMax: number };
   readonly lives: PeerLives;
   readonly recovery: { readonly isApart: boolean; document(): Partial<MembershipDocument> };
+  readonly clocks: { document(): Partial<MembershipDocument> };
   readonly out: Outbox;
 }
 
@@ -156,7 +157,8 @@ export class Registry {
     this.isDirty = false;
     this.current = this.next;
     this.next = [];
-    const known = { ...this.membership.document(), ...this.node.recovery.document() };
+    const { clocks, recovery } = this.node;
+    const known = { ...this.membership.document(), ...recovery.document(), ...clocks.document() };
     this.savingView = this.view(known.state);
     const peers = this.node.lives.listToSave(this.membership.peers);
     this.isSaving = true;

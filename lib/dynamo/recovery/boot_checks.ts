@@ -76,6 +76,7 @@ export class BootChecks {
         life: disk.life,
         status: suspicion === null ? disk.status : "unconfirmed",
         membership: partDigestsOf(state),
+        time: out.now,
         ...(record === undefined ? {} : { doubts: record }),
         ...doubts.toldW,
       };
@@ -145,6 +146,7 @@ export class BootChecks {
     const { registry, recovery: { doubts } } = node;
     const reply = this.answerTo(from, asked);
     doubts.onPeerW(from, asked.w);
+    node.clocks.onTimeOf(from, asked.time);
     this.noteLife(from, asked.life, asked.status);
     // Without gossip, the caller may never report its disk's state again, so this node saves what
     // is new in the caller's report before it answers. With gossip, or to an `unconfirmed`

@@ -58,9 +58,9 @@ export class ReapAnswers {
     // Make room by no longer watching the keys of stale reaping rounds. Peers may ask far more
     // often than this node's own timer for reaping fires.
     this.forget();
-    const isKnown = !out.guard("reap-other-plan", plan !== node.membership.planVersion) &&
-      tombstones.hasRoom(keys.length);
-    const watched = isKnown ? keys.filter(([key]) => this.mayJudge(key)) : [];
+    const mayWatch = !out.guard("reap-other-plan", plan !== node.membership.planVersion) &&
+      tombstones.hasRoom(keys.length) && !node.clocks.holdsReapingBack(out.now);
+    const watched = mayWatch ? keys.filter(([key]) => this.mayJudge(key)) : [];
     const id = out.nextId();
     const { incarnation, boot: { bootNumber } } = node;
     const round = `${incarnation}-${bootNumber}.${id}`;

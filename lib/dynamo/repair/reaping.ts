@@ -128,6 +128,7 @@ export class Reaping {
   /** Ends stale watches and searches the disk for tombstones, once in each `reapIntervalMs`. */
   onTick(): void {
     this.answers.forget();
+    this.node.clocks.onTick();
     this.lookAgain();
     this.schedule("reap", this.node.config.reapIntervalMs);
   }
@@ -239,7 +240,7 @@ export class Reaping {
     for (const key of keys.keys()) this.underWay.add(key);
     const call = this.begin("ask", keys, []);
     const { plan } = call;
-    this.send(call, () => ({ method: "reap.ask", plan, keys: [...keys] }));
+    this.send(call, () => ({ method: "reap.ask", plan, keys: [...keys], time: this.node.out.now }));
   }
 
   /**

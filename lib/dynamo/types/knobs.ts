@@ -73,6 +73,8 @@ export const KNOBS = {
    * several times as long as reaping the key's tombstone takes.
    */
   timeoutsWatched: 64,
+  /** The largest difference between two members' clocks at which reaping goes on. */
+  clockOffsetMsMax: 3_600_000,
   /** Reaping shortens a value's clock once it has at least this many entries and extra dots. */
   pastMax: 32,
   /** The most peers that one announcement of a membership change goes to. The rest hear later. */

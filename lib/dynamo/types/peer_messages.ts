@@ -15,7 +15,7 @@ import type { Dot } from "../versions/clock.ts";
 import type { Siblings } from "../versions/versions.ts";
 import type { ClientReply, ClientRequest, ErrorReply } from "./client_messages.ts";
 import type { DoubtRecord, MissingDisk } from "./doubt.ts";
-import type { NodeId } from "./ids.ts";
+import type { Micros, NodeId } from "./ids.ts";
 import type { Life, LifeStatus } from "./life.ts";
 import type { SliceReply, SliceRequest } from "./listing.ts";
 import type { Caveat, KeyDigest, KeyPlace, LargeRecord } from "./records.ts";
@@ -108,6 +108,8 @@ export type Question =
     readonly fingerprint: string;
     readonly counts: CountsText;
     readonly membership: string;
+    /** The time on the caller's clock (`repair/clock_watch.ts`). Absent from 0.7.0. */
+    readonly time?: Micros;
     /** The caller's configured W, for judging whether writes may be lost; absent if at most 2. */
     readonly w?: number;
   }
@@ -137,6 +139,8 @@ export type Question =
      * its disk is an outdated backup (`recovery/disk_age.ts`).
      */
     readonly era?: number;
+    /** The time on the caller's clock (`repair/clock_watch.ts`). Absent from 0.7.0. */
+    readonly time?: Micros;
     readonly doubts?: DoubtRecord;
     /** The caller's configured W, for judging whether writes may be lost; absent if at most 2. */
     readonly w?: number;
@@ -266,6 +270,8 @@ export type Question =
    */
   | {
     readonly method: "reap.ask";
+    /** The time on the caller's clock (`repair/clock_watch.ts`). Absent from 0.7.0. */
+    readonly time?: Micros;
     readonly plan: string;
     readonly keys: readonly KeyDigest[];
   }

@@ -13,6 +13,7 @@
 import { isWithin } from "../../dynamo/ring/ownership.ts";
 import { positionOf } from "../../dynamo/ring/position.ts";
 import { covers } from "../budget/fact.ts";
+import { NEVER } from "../budget/overrun.ts";
 import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
 import { type Evidence, type Finding, labelOf } from "./checker.ts";
@@ -86,6 +87,32 @@ export function missedDoubts(
       about: [shortage.write],
       nodes: [...shortage.nodes, ...running.filter((id) => wasRemoved(id, evidence))],
     }));
+}
+
+/**
+ * Finds a "Healthy" although W disks were missing together under sloppy quorums, whatever keys they
+ * had. A member's disk is certainly missing from its wipe until its node first asks for keys to copy.
+ */
+export function missedPossibleLosses({ news, record, scenario: { config } }: Evidence): Finding[] {
+  if (!config.sloppy) return [];
+  const wipes = news.entriesOf("swap")
+    .filter(({ node, at, diskAt }) =>
+      diskAt === undefined &&
+      news.absences.every((absence) => absence.node !== node || absence.to < at)
+    )
+    .map(({ node, at }) => ({ node, from: at, to: news.nextTimeOf("listing", node, at) }));
+  const ends = [...record.acceptances, ...news.rollbacks.map(({ at }) => at)];
+  return wipes.flatMap(({ from }): Finding[] => {
+    const missing = wipes.filter((wipe) => wipe.from <= from && from < wipe.to && wipe.to < NEVER);
+    const nodes = [...new Set(missing.map(({ node }) => node))];
+    const since = Math.min(...missing.map((wipe) => wipe.from));
+    const at = record.verdicts.find((each) => each.isHealthy && each.at > from)?.at;
+    if (nodes.length < Math.max(2, config.w) || at === undefined) return [];
+    if (ends.some((end) => end >= since && end <= at)) return [];
+    const message = `at ${at} µs the cluster was healthy, but the disks of ${nodes.join(", ")} ` +
+      "had been missing at once, and may have had sloppy writes";
+    return [{ message, at, rule: "doubt", nodes }];
+  });
 }
 
 /**

@@ -24,6 +24,7 @@ import {
   falseDoubts,
   hasSteadyOwners,
   missedDoubts,
+  missedPossibleLosses,
 } from "./honest_doubt.ts";
 
 export const honestHealth: Checker = {
@@ -49,6 +50,7 @@ export const honestHealth: Checker = {
       findings: [
         ...findings,
         ...premature,
+        ...missedPossibleLosses(evidence),
         ...falseDoubts(evidence),
         ...doubtsEndedEarly(evidence),
         ...erasBegun(awaited, evidence),

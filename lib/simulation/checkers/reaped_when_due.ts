@@ -1,6 +1,7 @@
 /**
  * Checker: no tombstone is reaped before its grace time, by the setting and the clock of the node
- * that reaps it. And no clock is shortened before it has `pastMax` entries.
+ * that reaps it. While one node's clock is right, the others take at most an hour off that time. And
+ * no clock is shortened before it has `pastMax` entries.
  *
  * An early reaping alone brings no value back, but it breaks the promise of a restore:
  *
@@ -10,14 +11,18 @@
  *
  * Step 2 is a finding, even if no restore follows. The evidence is `record/expiry_log.ts`.
  */
-import { always, type Checker } from "./checker.ts";
+import { KNOBS } from "../../dynamo/types/knobs.ts";
+import { isInGroup } from "../../faults/fault_traits.ts";
+import { usOf } from "../../faults/link_rules.ts";
+import { always, type Checker, type Evidence, type Finding } from "./checker.ts";
 
 export const reapedWhenDue: Checker = {
   name: "reaped-when-due",
   about:
     "no tombstone is reaped before its grace time, and no clock is shortened before it is long",
   asserted: always,
-  check({ record: { expiries } }) {
+  check(evidence) {
+    const { expiries } = evidence.record;
     const findings = expiries.undue.map(({ node, key, what, at }) => ({
       message: what === "tombstone"
         ? `${node} removed the tombstone of ${key} at ${at} µs, although its grace time was not ` +
@@ -26,6 +31,22 @@ export const reapedWhenDue: Checker = {
       key,
       at,
     }));
-    return { examined: expiries.reapings, findings };
+    return { examined: expiries.reapings, findings: [...findings, ...cutShort(evidence)] };
   },
 };
+
+function cutShort({ nodes, record: { expiries: { youngest } }, scenario }: Evidence): Finding[] {
+  const wrong = scenario.faults.flatMap((fault) => isInGroup(fault, "clock") ? fault.node : []);
+  if (youngest === null || nodes.every((id) => wrong.includes(id))) return [];
+  const { node, key, at, ageUs } = youngest;
+  const graceMs = Math.min(
+    ...nodes.map((id) =>
+      scenario.nodeConfig?.[id]?.tombstoneGraceMs ?? scenario.config.tombstoneGraceMs
+    ),
+  );
+  const { clockOffsetMsMax } = { ...KNOBS, ...scenario.knobs };
+  if (ageUs >= usOf(graceMs - clockOffsetMsMax)) return [];
+  const message = `${node} removed the tombstone of ${key} at ${at} µs, when it was ${ageUs} µs ` +
+    "old: a wrong clock has cut its grace time short";
+  return [{ message, key, at }];
+}

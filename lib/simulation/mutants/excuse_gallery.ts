@@ -98,6 +98,28 @@ export const EXCUSE_MUTANTS: readonly Mutant[] = [
       }),
   },
   {
+    name: "clocks-uncompared",
+    about: "reaping goes on while the members' clocks differ",
+    story:
+      "One clock is a day behind. Its node's tombstones look a day old to the others, and go " +
+      "within seconds.",
+    caughtBy: "reaped-when-due",
+    seeds: 1,
+    scenario: (seed) => ({
+      ...scripted(
+        { ...REAPING, tombstoneGraceMs: 60_000 },
+        [{ kind: "clock-jump", atMs: 0, node: "n1", byMs: -60_000 }],
+        ["put", 100],
+        ["delete", 300],
+      )(seed),
+      knobs: { clockOffsetMsMax: 10_000 },
+    }),
+    createHook: () =>
+      alterReplica(({ node: { clocks } }) => {
+        clocks.onTimeOf = () => {};
+      }),
+  },
+  {
     name: "short-clocks-cleared",
     about: "reaping clears every clock, and not only the long ones",
     story: "Clearing a clock waits for no grace time. If any clock may be cleared, a restore can " +

@@ -5,6 +5,7 @@ import { Copying } from "../../dynamo/recovery/copying.ts";
 import { Holdings } from "../../dynamo/recovery/holdings.ts";
 import { lifeOfDirectory } from "../../dynamo/recovery/lives.ts";
 import { Recovery } from "../../dynamo/recovery/recovery.ts";
+import { parseScenario } from "../scenario/scenario.ts";
 import type { Mutant } from "./mutant.ts";
 import { alterReplica } from "./patches.ts";
 
@@ -66,6 +67,27 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     createHook: () =>
       alterReplica(({ parts: { recoveryDriver: { copying } } }) => {
         copying.count = () => {};
+      }),
+  },
+  {
+    name: "only-owners-counted",
+    about: "missing disks are counted only among the owners of one range",
+    story:
+      "A zone is cut off, accepts sloppy writes, and loses its two disks. They share no range, " +
+      "so the cluster is healthy, and the keys are absent.",
+    caughtBy: "honest-health",
+    seeds: 1,
+    scenario: (seed) =>
+      parseScenario({
+        seed,
+        nodes: [..."aabc"].map((zone, i) => ({ id: `n${i + 1}`, zone })),
+        config: { partitions: 8, sloppy: true, gossipIntervalMs: 200 },
+        durationMs: 5_000,
+        faults: ["n1", "n2"].map((node) => ({ kind: "wipe", atMs: 1_000, node, downMs: 100 })),
+      }),
+    createHook: () =>
+      alterReplica(({ node: { recovery: { doubts } } }) => {
+        doubts.raiseWithoutRanges = () => false;
       }),
   },
   {

@@ -31,8 +31,10 @@ export class ExpiryLog {
   /** The number of times that a node has removed a key's tombstones or shortened its clocks. */
   reapings = 0;
   readonly undue: UndueReaping[] = [];
-  /** For each tombstone, the time on the clock of the first node that began to store it. */
-  private readonly dates = new Map<string, number>();
+  /** The removal of the tombstone that was the youngest, in virtual time. */
+  youngest: (Omit<UndueReaping, "what"> & { readonly ageUs: number }) | null = null;
+  /** For each tombstone, when the first node began to store it: by its clock, and in virtual time. */
+  private readonly dates = new Map<string, { readonly clockUs: number; readonly at: number }>();
   /** Names each tombstone together with each node that has found it old enough on its disk. */
   private readonly old = new Set<string>();
   /** The versions of each record in which some node has found a clock that is long enough. */
@@ -53,7 +55,7 @@ export class ExpiryLog {
     for (const version of record.siblings) {
       if (version.value !== null) continue;
       const name = nameOf(record.key, version);
-      if (!this.dates.has(name)) this.dates.set(name, clockUs);
+      if (!this.dates.has(name)) this.dates.set(name, { clockUs, at });
     }
     for (const hint of record.hintFor ?? []) {
       const name = nameOfHint(node, hint);
@@ -88,7 +90,8 @@ export class ExpiryLog {
    */
   private isOld({ clockUs, config }: NodeMoment, key: string, siblings: Siblings): boolean {
     const graceUs = usOf(config.tombstoneGraceMs);
-    const dateOf = (each: Version): number => this.dates.get(nameOf(key, each)) ?? each.stampUs;
+    const dateOf = (each: Version): number =>
+      this.dates.get(nameOf(key, each))?.clockUs ?? each.stampUs;
     const date = Math.max(...siblings.map(dateOf));
     // With last-write-wins, a tombstone is dated after all that it replaces, whatever the clock
     // says.
@@ -124,6 +127,9 @@ export class ExpiryLog {
       siblings.every((version) => this.old.has(`${reaper} ${nameOf(key, version)}`))
     );
     if (!isDue) this.undue.push({ node, key, what: "tombstone", at });
+    const ageUs = at -
+      Math.max(...siblings.map((each) => this.dates.get(nameOf(key, each))?.at ?? 0));
+    if (ageUs < (this.youngest?.ageUs ?? Infinity)) this.youngest = { node, key, at, ageUs };
   }
 
   /** Logs that a node has cleared the clocks of these versions. */

@@ -35,7 +35,11 @@ const REFUSING: readonly string[] = ["forwardsMax", "changesPerKeyMax"] satisfie
  * The knobs that are drawn by generators of their own, so that the seeds that tests rely on keep
  * their other knobs.
  */
-const DRAWN_APART: readonly string[] = ["treeFanOut", "largeRecordBytes"] satisfies (keyof Knobs)[];
+const DRAWN_APART: readonly string[] = [
+  "treeFanOut",
+  "largeRecordBytes",
+  "clockOffsetMsMax",
+] satisfies (keyof Knobs)[];
 
 /**
  * Draws small values for a random subset of the knobs. With `isCalm`, no knob that could make a put
@@ -50,6 +54,7 @@ export function drawKnobs(random: SeededRandom, isCalm: boolean): Partial<Knobs>
     ...Object.fromEntries(names.map((name) => [name, pick(random, VALUES[name] ?? [1, 2, 3])])),
     ...drawFanOut(random.child("tree"), share),
     ...drawLargeRecords(random.child("large records"), share),
+    ...chance(random.child("clocks"), share) && { clockOffsetMsMax: 20_000 },
   };
 }
 
