@@ -58,7 +58,7 @@ export class NodeContext {
   readonly removal: Removal;
   /** The last known boot and disk state of each peer, which expose a restart on an older disk. */
   readonly lives: PeerLives;
-  readonly clocks: ClockWatch = new ClockWatch(this);
+  readonly clocks: ClockWatch;
   /** How many changes the disk had committed at the boot, or when a record was last stored. */
   writes: number;
   /**
@@ -91,6 +91,7 @@ export class NodeContext {
     this.forwards = new KnownForwards(knobs.forwardsMax, this.out);
     this.conversations = new Conversations(this.membership, knobs.backgroundBytesMax);
     this.lives = new PeerLives(this.out, boot.membership?.peers);
+    this.clocks = new ClockWatch(this);
     this.recovery = new Recovery(boot, initialConfig, this.membership);
     this.registry = new Registry(this, this.membership);
     this.writes = boot.writes;

@@ -307,7 +307,7 @@ export class Replica {
     const { config, node } = this;
     const { gossipDriver, handoff, antiEntropy, acts } = this.parts;
     node.removal.report();
-    node.clocks.start();
+    node.clocks.resume();
     const phases = phasesOf(node.boot, node.random);
     gossipDriver.start(phases.gossip);
     this.parts.recoveryDriver.start();

@@ -19,7 +19,7 @@ function afterDeletes(faults, config = {}) {
       each("get", 40_000),
     ),
   });
-  return (ms) => story.until(ms).machine(1).replica.stats().keys.deleted;
+  return (ms) => [...story.until(ms).machine(1).disk.keys()].length;
 }
 
 const wrong = (node, byMs, forMs) => ({ kind: "clock-skew", atMs: 0, forMs, node, byMs });
@@ -38,7 +38,8 @@ for (const gossipIntervalMs of [200, 0]) {
 
 Deno.test("clocks: reaping waits for a grace time after the correction, also across restarts", () => {
   const restarts = ["n1", "n2", "n3"].map((node) => restart(node, 9_000));
-  const tombstonesAt = afterDeletes([wrong("n1", -24_000, 3_000), ...restarts]);
+  const faults = [wrong("n1", -24_000, 3_000), restart("n1", 100), ...restarts];
+  const tombstonesAt = afterDeletes(faults);
   assert.deepEqual([tombstonesAt(12_500), tombstonesAt(17_000)], [KEYS.length, 0]);
 });
 

@@ -19,9 +19,12 @@ export class ClockWatch {
   /** When a clock last differed; null if that is over a grace time ago. */
   private differedAt: Micros | null = null;
 
-  constructor(private readonly node: NodeContext) {}
+  constructor(private readonly node: NodeContext) {
+    this.resume();
+  }
 
-  start(): void {
+  /** Goes on with the saved wait. The node calls this again at its start, when it knows the time. */
+  resume(): void {
     const { boot, out } = this.node;
     const agreedMs = boot.membership?.clocksAgreedMs;
     if (agreedMs !== undefined) this.differedAt = out.now - agreedMs * MICROS_PER_MS;
@@ -65,6 +68,6 @@ export class ClockWatch {
   }
 
   private agreedMs(now: Micros): number {
-    return Math.abs(now - (this.differedAt ?? Infinity)) / MICROS_PER_MS;
+    return Math.floor(Math.abs(now - (this.differedAt ?? Infinity)) / MICROS_PER_MS);
   }
 }

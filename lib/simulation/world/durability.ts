@@ -56,12 +56,13 @@ export function notYetDurable(
 
 /**
  * Throws if a node that has just been created would not save again what its disk holds of its
- * recovery. A field that is saved but not loaded is otherwise missed only in rare runs.
+ * own state. A field that is saved but not loaded is otherwise missed only in rare runs.
  */
 export function requireLoaded({ self, membership }: Boot, replica: Replica): void {
   if (membership === undefined) return;
   const { state: _state, marks: _marks, peers: _peers, ...stored } = membership;
-  const loaded: Record<string, unknown> = replica["node"].recovery.document();
+  const { clocks, recovery } = replica["node"];
+  const loaded: Record<string, unknown> = { ...recovery.document(), ...clocks.document() };
   for (const [field, value] of Object.entries(stored)) {
     if (JSON.stringify(loaded[field]) === JSON.stringify(value)) continue;
     throw new Error(`Node ${self} has started without the field ${field} that its disk holds`);
