@@ -44,6 +44,8 @@ const EXPLANATIONS: Readonly<Record<Code, string>> = {
     "fail, as they do with fewer than R or W members.",
   "ranges-in-doubt": "Some ranges are [in doubt](#lost-ranges-and-ranges-in-doubt): acknowledged " +
     "writes may be only on disks that are missing.",
+  "loss-possible": "Sloppy writes of any key [may be lost](#a-possible-loss), because W disks " +
+    "are missing.",
   "recovering":
     "The member's disk is not complete yet, or its peers have yet to confirm that it is.",
   "copying": "A member was removed, and its ranges are still being copied to their new owners.",
@@ -64,6 +66,8 @@ const EXPLANATIONS: Readonly<Record<Code, string>> = {
     "store was [outdated](#disks).",
   "store-set-aside": "A member has renamed its store and started with an empty one, because the " +
     "store was [damaged](#disks), or belonged to a second cluster and held no keys.",
+  "clock-differs": "A member's clock is over an hour from those of most others, so " +
+    "[reaping waits](guarantees.md#times-under-load).",
   "keys-near-limit": "A member holds at least 90% of the keys that `--keys-max` allows.",
   "repair-overdue": "A member's comparisons with a co-owner are " +
     "[overdue](monitoring.md#overdue-work), so missed writes may stay on fewer than N disks.",
