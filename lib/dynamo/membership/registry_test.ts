@@ -25,6 +25,7 @@ function world() {
     lives: new PeerLives(new Outbox()),
     knobs: KNOBS,
     recovery: { document: () => ({}) },
+    clocks: { document: () => ({}) },
     out: {
       save: (document: unknown) => saves.push({ id: saves.length + 1, document }),
       emit: (observation: unknown) => emitted.push(observation),

@@ -374,7 +374,7 @@ Deno.test("recovery: a member registers a directory that the membership does not
 
 Deno.test("registration: a sole owner waits for one peer, and a leaving one then tells them all", () => {
   for (const isLeaving of [false, true]) {
-    const node = new Started(REPLACED, { n: 1, r: 1, w: 1 });
+    const node = new Started(REPLACED, { n: 1, r: 1, w: 1, sloppy: false });
     node.questions();
     const membership = new Membership(node.replica.initialConfig, "n2");
     if (isLeaving) membership.merge(changeBy({ kind: "leave", node: "n1" }, membership));

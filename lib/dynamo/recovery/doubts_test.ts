@@ -80,11 +80,24 @@ Deno.test("doubts: records merge in any order, and what has ended stays so", () 
   }
 });
 
+Deno.test("doubts: a possible loss is given up with no range, or with the ranges of its disks", () => {
+  const doubts = raised("a", ["n2", "n3"], [0]);
+  const possible = () => doubts.missing.map(({ id }) => id);
+  for (const other of ["n3", "n4"]) doubts.raiseWithoutRanges([disk("n2"), disk(other)], 2);
+  doubts.accept(new Set(starts(7)), ring);
+  assert.deepEqual(possible(), ["n2", "n3", "n4"]);
+  doubts.accept(new Set(starts(0)), ring);
+  assert.deepEqual(possible(), ["n2", "n4"]);
+  doubts.accept(new Set(), ring);
+  assert.equal(doubts.raiseWithoutRanges([disk("n4"), disk("n2")], 2), false);
+  assert.deepEqual(possible(), []);
+});
+
 Deno.test("doubts: one is given up only with all its ranges, and then for good", () => {
   const doubts = raised("a", ["n2", "n3"], [0, 5]);
   const earlier = doubts.record!;
   assert.deepEqual(doubts.accept(new Set(starts(0, 1)), ring), []);
-  assert.deepEqual(doubts.accept(new Set(starts(0, 1, 5)), ring), starts(0, 5));
+  assert.deepEqual(doubts.accept(new Set(starts(0, 1, 5)), ring), earlier.open);
   const restarted = new Doubts(doubts.record, 2);
   restarted.merge(earlier);
   assert.equal(restarted.raise("a", [disk("n2"), disk("n3")], ring.range(9), 2), null);
