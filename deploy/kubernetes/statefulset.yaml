@@ -5,9 +5,9 @@ kind: StatefulSet
 metadata:
   name: dynamo
 spec:
-  # Additional pods join the cluster by themselves. Run `dynamo admin leave` before you lower this
-  # number.
-  replicas: 3
+  # Apply this file with apply.sh, which fills in the cluster's present number. Kubernetes refuses
+  # -1, so that a plain `kubectl apply` cannot shrink a cluster that has grown.
+  replicas: -1
   serviceName: dynamo-peers
   # The founders wait for each other, so they must start together.
   podManagementPolicy: Parallel

@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { withDirectory } from "../support/live_cluster.ts";
 import { until } from "../support/until.ts";
-import { deployFile } from "./deploy_files.ts";
+import { deployFile, newStatefulSet } from "./deploy_files.ts";
 import { withControlPlane } from "./kubernetes.ts";
 import { addMachines, NODES, Objects } from "./objects.ts";
 
@@ -16,7 +16,7 @@ const READY = { phase: "Running", conditions: [{ type: "Ready", status: "True" }
 async function placesFounders(objects: Objects): Promise<void> {
   await addMachines(objects);
   await objects.create(deployFile("kubernetes/disruption-budget.yaml"));
-  await objects.create(deployFile("kubernetes/statefulset.yaml"));
+  await objects.create(newStatefulSet());
   const machines = async () =>
     (await objects.pods(NODES)).flatMap(({ spec }) => spec.nodeName ?? []);
   await until("three pods have a machine", async () => (await machines()).length === 3);

@@ -71,6 +71,10 @@ export function composeLaunches(shell: Variables): (Launch & { healthcheck: stri
 
 export const statefulSet = () => parse(deployFile("kubernetes/statefulset.yaml"));
 
+/** The StatefulSet's file as `apply.sh` fills it in for a new cluster. */
+export const newStatefulSet = (): string =>
+  broken(deployFile("kubernetes/statefulset.yaml"), "replicas: -1", "replicas: 3");
+
 /** `configMaps` has the values of the ConfigMaps that exist, as `NAME/KEY`. */
 export function podLaunch(ordinal: number, configMaps: Variables = {}): Launch {
   const { metadata, spec } = statefulSet();

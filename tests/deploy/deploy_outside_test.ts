@@ -8,8 +8,8 @@ import { stringify } from "yaml";
 import { withDirectory } from "../support/live_cluster.ts";
 import { pageOf } from "../support/markdown.ts";
 import { PROJECT } from "../support/sources.ts";
-import { broken, deployFile, statefulSet, verdictOf } from "./deploy_files.ts";
-import { withApiServer } from "./kubernetes.ts";
+import { broken, deployFile, newStatefulSet, statefulSet, verdictOf } from "./deploy_files.ts";
+import { bashWithKubectl, withApiServer } from "./kubernetes.ts";
 
 Deno.test("deploy: docker-compose accepts its file, and no broken copy", () =>
   withDirectory(async (directory) => {
@@ -63,8 +63,8 @@ Deno.test("deploy: a kube-apiserver accepts the manifests, and no broken copy", 
         return output;
       };
       const copy = join(directory, "copy.yaml");
-      const refuses = async (name: string, right: string, wrong: string, why: RegExp) => {
-        await Deno.writeTextFile(copy, broken(deployFile(name), right, wrong));
+      const refuses = async (file: string, right: string, wrong: string, why: RegExp) => {
+        await Deno.writeTextFile(copy, broken(file, right, wrong));
         const verdict = await kubectl(
           "create",
           "--dry-run=server",
@@ -72,27 +72,31 @@ Deno.test("deploy: a kube-apiserver accepts the manifests, and no broken copy", 
           "-f",
           copy,
         );
-        assert.ok(!verdict.success, `${name} is accepted with '${wrong}'`);
+        assert.ok(!verdict.success, `the file is accepted with '${wrong}'`);
         assert.match(verdict.output, why);
       };
       await accepts("label", "namespace", "default", "pod-security.kubernetes.io/warn=restricted");
 
       await t.step("broken copies", async () => {
-        const set = "kubernetes/statefulset.yaml";
+        const set = newStatefulSet();
         await refuses(set, "io/name: dynamo", "io/name: other", /does not match/);
         await refuses(set, "livenessProbe", "lifenessProbe", /unknown field/);
         await refuses(set, "runAsNonRoot: true", "runAsNonRoot: false", /PodSecurity/);
-        await refuses("kubernetes/services.yaml", "None", "Nowhere", /clusterIP/);
-        await refuses("kubernetes/disruption-budget.yaml", "able: 1", "able: -1", /maxUnavailable/);
+        await refuses(deployFile("kubernetes/services.yaml"), "None", "Nowhere", /clusterIP/);
+        const budget = deployFile("kubernetes/disruption-budget.yaml");
+        await refuses(budget, "able: 1", "able: -1", /maxUnavailable/);
       });
 
       await t.step("the indexed Job", async () => {
-        await refuses("batch/job.yaml", "Mode: Indexed", "Mode: Numbered", /completionMode/);
+        const job = deployFile("batch/job.yaml");
+        await refuses(job, "Mode: Indexed", "Mode: Numbered", /completionMode/);
         await accepts("apply", "-f", join(PROJECT, "deploy", "batch"));
       });
 
       await t.step("the cluster's objects, and a pod as the StatefulSet makes it", async () => {
-        await accepts("apply", "-f", join(PROJECT, "deploy", "kubernetes"));
+        const script = "bash deploy/kubernetes/apply.sh --warnings-as-errors";
+        const applied = await bashWithKubectl(directory, script);
+        assert.ok(applied.success, applied.output);
         // The server checks a pod more closely than the template of a StatefulSet.
         const { template: { metadata, spec }, volumeClaimTemplates: [claim] } = statefulSet().spec;
         const { name } = claim.metadata;
@@ -111,12 +115,7 @@ Deno.test("deploy: a kube-apiserver accepts the manifests, and no broken copy", 
       await t.step("the runbook's lines for a restore from snapshots", async () => {
         const page = await Deno.readTextFile(join(PROJECT, "docs", "recovery.md"));
         const script = pageOf("", page).blocks.find(({ code }) => code.includes("kubectl scale"));
-        const env = {
-          KUBECONFIG: join(directory, "kubeconfig"),
-          HOME: directory,
-          TMPDIR: directory,
-        };
-        const restore = () => verdictOf("bash", ["-c", script.code], env);
+        const restore = () => bashWithKubectl(directory, script.code);
         const apply = async (object) => {
           await Deno.writeTextFile(copy, stringify(object));
           await accepts("apply", "-f", copy);

@@ -4,10 +4,21 @@ import { join } from "node:path";
 import { freePorts } from "../../nodes/system/ports.ts";
 import { verdictOf } from "./deploy_files.ts";
 import { outputOf } from "../package/installed_package.ts";
+import { PROJECT } from "../support/sources.ts";
 import { until } from "../support/until.ts";
 import { runTask } from "../support/new_machine.ts";
 
 export type Kubectl = (...args: string[]) => ReturnType<typeof verdictOf>;
+
+/** Runs a script of bash in `cwd`. Its `kubectl` talks to the API server of `directory`. */
+export function bashWithKubectl(
+  directory: string,
+  script: string,
+  cwd = PROJECT,
+): ReturnType<typeof verdictOf> {
+  const env = { KUBECONFIG: join(directory, "kubeconfig"), HOME: directory, TMPDIR: directory };
+  return verdictOf("env", [`--chdir=${cwd}`, "bash", "-c", script], env);
+}
 
 /** Runs etcd and a Kubernetes API server on loopback, with a newly created key and token. */
 export async function withApiServer(

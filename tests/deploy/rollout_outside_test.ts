@@ -9,9 +9,9 @@ import { VERSION } from "../../nodes/system/version.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { runTask, type Task } from "../support/new_machine.ts";
 import { until } from "../support/until.ts";
-import { broken, deployFile, podLaunch, statefulSet } from "./deploy_files.ts";
+import { broken, newStatefulSet, podLaunch, statefulSet } from "./deploy_files.ts";
 import { Kubelet, MISSING_IMAGE } from "./kubelet.ts";
-import { withControlPlane } from "./kubernetes.ts";
+import { bashWithKubectl, withControlPlane } from "./kubernetes.ts";
 import { Machines, setUp, TOKEN } from "./machines.ts";
 import { addMachines, NODES, Objects } from "./objects.ts";
 
@@ -67,7 +67,7 @@ class Operator {
 async function upgradesWithPodDown(operator: Operator): Promise<void> {
   const { root, objects, machines, kubelet } = operator;
   // The manifest of 0.6.0 has no strategy, so the API server fills in a rolling update.
-  const earlier = deployFile("kubernetes/statefulset.yaml").replace(
+  const earlier = newStatefulSet().replace(
     / +updateStrategy:\n( {4}.*\n)+/,
     "",
   );
@@ -79,7 +79,8 @@ async function upgradesWithPodDown(operator: Operator): Promise<void> {
   await kubelet.crash(0);
   await operator.untilReady(2);
 
-  await objects.run("apply", "-f", join(root, FILES));
+  const applied = await bashWithKubectl(root, `bash ${FILES}/apply.sh`, root);
+  assert.ok(applied.success, applied.output);
   const interrupted = operator.start();
   await interrupted.untilOutput(/Replacing dynamo-2/);
   await until("dynamo-2 is deleted", () => kubelet.deletions.length > 1).finally(interrupted.end);
