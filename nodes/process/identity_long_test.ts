@@ -101,7 +101,10 @@ Deno.test("with N=1, a stranger is not taken for a member, and a damaged file is
     const damaged = Deno.readFileSync(site.kv("a"));
     const { code, stderr } = await refusal(site.directory, site.args("a", []));
     equal(code, 2);
-    match(stderr, /^\S+a\.db is damaged .* no other node has a copy of its keys\. Restore .*\n$/);
+    match(
+      stderr,
+      /^\S+a\.db is damaged .* no other node has a copy of its keys\. .* --partial .*\n$/,
+    );
     deepEqual(Deno.readFileSync(site.kv("a")), damaged);
   }));
 

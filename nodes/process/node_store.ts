@@ -10,7 +10,12 @@ import { recordsMaxFor } from "../host/key_limit.ts";
 import { JOIN_FLAGS } from "../host/node_identity.ts";
 import { asideName, exists, outdatedFiles, renamesOf } from "../storage/disk/kv_file.ts";
 import { CACHE_BYTES_MAX, openStorage } from "../storage/open_storage.ts";
-import { type RecordStore, StorageError, type StorageReport } from "../storage/storage.ts";
+import {
+  type AsideLabel,
+  type RecordStore,
+  StorageError,
+  type StorageReport,
+} from "../storage/storage.ts";
 import type { NoRefill } from "./ask_peers.ts";
 import { memoryBudget } from "../system/memory_budget.ts";
 import type { NodeLog } from "./node.ts";
@@ -120,12 +125,7 @@ async function requireRefill(
   let isLogged = false;
   for (let why = await whyNoRefill(); why !== null; why = await whyNoRefill()) {
     if (why.isFinal || performance.now() > deadline) {
-      throw new StartError(
-        `${kv} is damaged (${oneLine(damage)}), and ${why.reason}. Restore the ` +
-          "file from a backup; or, if other members have its keys, start them, and this node with " +
-          `${JOIN_FLAGS}; or move the file away to start without its data, and keep it`,
-        !why.isFinal,
-      );
+      throw new StartError(damagedText(kv, damage, why), !why.isFinal);
     }
     if (!isLogged) {
       log.info(`${kv} is damaged: waiting for peers that can refill it, as ${why.reason}`);
@@ -135,18 +135,33 @@ async function requireRefill(
   }
 }
 
+function damagedText(kv: string, damage: string, { reason }: NoRefill): string {
+  const save = commandLine(`admin export --store ${quoted(kv)} --partial --out saved.jsonl`);
+  return `${kv} is damaged (${oneLine(damage)}), and ${reason}. If other members have its keys, ` +
+    `start them, and this node with ${JOIN_FLAGS}. Otherwise \`${save}\` saves the keys that can ` +
+    `still be read. Then set the store aside${
+      withMoves(kv, "damaged")
+    }, and restore a backup, or ` +
+    "start the node empty and import the saved keys";
+}
+
+/** Returns " with" and the command that sets the store's files aside; "" if there are no files. */
+function withMoves(kv: string, label: AsideLabel): string {
+  const moves = renamesOf(kv, asideName(kv, label)).filter(([from]) => exists(from))
+    .map((paths) => `mv ${paths.map(quoted).join(" ")}`);
+  return moves.length > 0 ? ` with \`${moves.join(" && ")}\`` : "";
+}
+
 /**
  * Returns the error for an outdated store that peers cannot refill. It advises renaming the file as
  * the node itself would. The node then warns about that file, and `admin status` no longer asks for
  * the disk.
  */
 export function outdatedError(kv: string, reason: string): StartError {
-  const moves = renamesOf(kv, asideName(kv, "outdated")).filter(([from]) => exists(from))
-    .map((paths) => `mv ${paths.map(quoted).join(" ")}`);
   return new StartError(
     `${kv} is outdated (${reason}): it would bring deleted keys back, and no other node has all of ` +
       `its keys. ${IF_ALL_RESTORED}. Otherwise restore a newer backup. Or else set it ` +
-      `aside${moves.length > 0 ? ` with \`${moves.join(" && ")}\`` : ""}, and start the node ` +
+      `aside${withMoves(kv, "outdated")}, and start the node ` +
       `again: '${commandLine("admin status")}' then says how to get its keys back`,
   );
 }

@@ -14,6 +14,8 @@ import {
 } from "./testing/kv_files_under_test.ts";
 import { get, put, recordFor, withCode, withStore } from "./testing/storage_under_test.ts";
 
+const KEYS = ["first-key", "middle-key", "last-key"];
+
 onFile.test("storage: a damaged record is reported once, and its frame is kept for inspection", async (location) => {
   await withStore({ open: () => openStorage({ location }) }, async (store) => {
     await store.store(recordFor("key-3", "v"), positionOf("key-3"));
@@ -34,23 +36,38 @@ onFile.test("storage: a damaged record is reported once, and its frame is kept f
   );
 });
 
-onFile.test("storage: a flipped bit in the write-ahead log ends it without a warning (hole 12)", async (location) => {
-  const keys = ["early", "damaged", "late"];
-  const running = await openStorage({ location });
-  for (const key of keys) await put(running, recordFor(key, "v"));
-  const crashed = await copyOf(location);
+/** Writes the files of a crashed store with three keys, with a bit of this key flipped in its WAL. */
+async function crashWithFlipIn(key: string, location: string): Promise<Uint8Array> {
+  const running = await openStorage({ location: `${location}.running` });
+  for (const each of KEYS) await put(running, recordFor(each, "v"));
+  const crashed = await copyOf(`${location}.running`);
   await running.close();
   const log = crashed.get("-wal")!;
-  log[new TextDecoder("latin1").decode(log).indexOf("damaged")] ^= 1;
-  await restore(`${location}.copy`, crashed);
+  log[new TextDecoder("latin1").decode(log).indexOf(key)] ^= 1;
+  await restore(location, crashed);
+  return log;
+}
+
+onFile.test("storage: a damaged write-ahead log stays as it is, until it is set aside with its store", async (location) => {
+  const log = await crashWithFlipIn("middle-key", location);
+  const onDamage = (reason: string) => Promise.reject(new Error(reason));
+  await assert.rejects(openStorage({ location, onDamage }), /write-ahead log cannot be read/);
   const reports: StorageReport[] = [];
-  const store = await openStorage({
-    location: `${location}.copy`,
-    report: (each) => reports.push(each),
-  });
-  const records = await Promise.all(keys.map((key) => get(store, key)));
+  const store = await openStorage({ location, report: (each) => reports.push(each) });
   await store.close();
-  assert.deepEqual(records.map((record) => record?.key), ["early", undefined, undefined]);
+  assert.equal(store.count(), 0);
+  const [report] = reports;
+  assert.ok(report?.kind === "file-set-aside" && report.label === "damaged");
+  assert.deepEqual(await Deno.readFile(`${report.movedTo}-wal`), log);
+});
+
+onFile.test("storage: a flipped bit in the last commit loses that commit without a warning (hole 12)", async (location) => {
+  await crashWithFlipIn("last-key", location);
+  const reports: StorageReport[] = [];
+  const store = await openStorage({ location, report: (each) => reports.push(each) });
+  const records = await Promise.all(KEYS.map((key) => get(store, key)));
+  await store.close();
+  assert.deepEqual(records.map((record) => record?.key), ["first-key", "middle-key", undefined]);
   assert.deepEqual(reports, []);
 });
 

@@ -15,6 +15,7 @@ import { StorageError } from "../storage.ts";
 import { cannotOpen, exists, fileSize } from "./kv_file.ts";
 import { BYTES_ENCODING, hasKeyIndex } from "./kv_layout.ts";
 import { openSqlite } from "./database_path.ts";
+import { damageInWal } from "./wal_check.ts";
 
 const DAMAGE = /malformed|not a database|disk image/i;
 /** The screening checks the rows after every this many pages, well within SQLite's cache of 500. */
@@ -47,12 +48,14 @@ interface FileCheck {
 }
 
 /**
- * Checks the database file for damage. Throws {@link StorageError} if the file belongs to another
- * program or cannot be read at all.
+ * Checks the database file and its write-ahead log for damage. Throws {@link StorageError} if the
+ * file belongs to another program or cannot be read at all.
  */
 export function checkFile(path: string): FileCheck {
   if (!exists(path) || fileSize(path) === 0) return { damage: null, isSuspect: false };
   try {
+    const inWal = damageInWal(path);
+    if (inWal !== null) return { damage: inWal, isSuspect: true };
     using database = openSqlite(path);
     if (!exists(noteOf(path)) && passesScreening(database)) {
       return { damage: null, isSuspect: false };

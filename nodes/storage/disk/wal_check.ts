@@ -1,0 +1,156 @@
+/**
+ * Finds damage in SQLite's write-ahead log (https://sqlite.org/fileformat.html#walformat).
+ *
+ * The log is a header and a row of *frames*, each with one page. A transaction ends with a *commit*
+ * frame. Each frame has the header's salt, and a checksum that continues that of the frame before.
+ * SQLite takes the first bad frame for the end of the log, and silently drops all that follows.
+ *
+ * That is right after a crash, which can tear only the last transaction. But SQLite writes behind a
+ * commit only when that commit is durable. So if a sound frame continues a commit at or behind the
+ * bad frame, the bad frame was sound once, and the log is damaged. Other leftovers prove nothing:
+ * frames from before a reset of the log have another salt, and no frame ever continues a
+ * transaction that was rolled back, even if its commit frame was written.
+ */
+import { closeSync, openSync, readSync } from "node:fs";
+
+const HEADER_BYTES = 32;
+const FRAME_HEADER_BYTES = 24;
+/** Marks a log whose checksums read little-endian words, as on all machines that Deno runs on. */
+const MAGIC = 0x377f0682;
+const PAGE_SIZES = [512, 1_024, 2_048, 4_096, 8_192, 16_384, 32_768, 65_536];
+/** A power loss leaves each sector of a file either old or new. */
+const SECTOR_BYTES = 512;
+
+/** Two 32-bit words: a salt, a checksum, or the first two fields of a frame. */
+type Pair = readonly [number, number];
+
+interface Frame {
+  readonly offset: number;
+  /**
+   * The page's number, and the database's size, which is 0 unless the frame is a commit. Both are
+   * in the byte order of the checksum's words.
+   */
+  readonly fields: Pair;
+  readonly salt: Pair;
+  readonly checksum: Pair;
+  readonly page: Int32Array;
+}
+
+/**
+ * Describes the damage in the log of this database. Returns null if the log is sound, missing, or
+ * only torn in its last transaction. Call it before SQLite opens the database for writing, because
+ * closing that connection deletes the log.
+ */
+export function damageInWal(database: string): string | null {
+  let file: number;
+  try {
+    file = openSync(`${database}-wal`, "r");
+  } catch (error) {
+    if ((error as { code?: string }).code === "ENOENT") return null;
+    throw error;
+  }
+  try {
+    const offset = damagedOffset(file);
+    if (offset === null) return null;
+    return `its write-ahead log cannot be read from byte ${offset} on, and has later writes`;
+  } finally {
+    closeSync(file);
+  }
+}
+
+function damagedOffset(file: number): number | null {
+  const header = new Int32Array(HEADER_BYTES / 4);
+  if (!fill(header, file, 0)) return null;
+  const view = new DataView(header.buffer);
+  const stored = numbersAt(view, 24);
+  const computed = sum([0, 0], header.subarray(0, 6));
+  const pageBytes = view.getUint32(8);
+  if (view.getUint32(0) === MAGIC && PAGE_SIZES.includes(pageBytes) && isSame(stored, computed)) {
+    return damageInFrames(framesIn(file, pageBytes), [stored], numbersAt(view, 16));
+  }
+  // A bad header tells neither the size of a page nor the salt.
+  const isUsed = (size: number) => damageInFrames(framesIn(file, size), [stored, computed], null);
+  return PAGE_SIZES.some((size) => isUsed(size) !== null) ? 0 : null;
+}
+
+/**
+ * Returns the offset of the first bad frame if that frame was durable, and otherwise null. `starts`
+ * are the checksums that the first frame may continue. A null `salt` says that the header is bad.
+ * The header then counts as a bad commit, because SQLite syncs it before it writes a frame.
+ */
+function damageInFrames(frames: Iterable<Frame>, starts: Pair[], salt: Pair | null): number | null {
+  let badOffset = salt === null ? 0 : null;
+  let isBehindCommit = true;
+  for (const frame of frames) {
+    const sums = starts.map((start) => sum(sum(start, frame.fields), frame.page));
+    const isSound = frame.fields[0] !== 0 && (salt === null || isSame(frame.salt, salt)) &&
+      sums.some((each) => isSame(each, frame.checksum));
+    if (isSound && isBehindCommit && badOffset !== null) return badOffset;
+    if (!isSound && badOffset === null) {
+      badOffset = frame.offset;
+      isBehindCommit = wasCommit(frame, starts[0] as Pair);
+      // The damage may be in the stored checksum, so the next frame may continue the computed one.
+      starts = [frame.checksum, ...sums];
+    } else {
+      isBehindCommit = isSound && frame.fields[1] !== 0;
+      starts = [frame.checksum];
+    }
+  }
+  return null;
+}
+
+/**
+ * True if a bad frame was written as a commit. Its field for the size may be the very part that is
+ * wrong, so the fields are also derived from the checksum, which is right if the page is intact.
+ */
+function wasCommit({ offset, fields, checksum, page }: Frame, start: Pair): boolean {
+  const [a, b] = unsum(checksum, page);
+  const [pageNumber, size] = [(a - start[0] - start[1]) | 0, (b - start[1] - a) | 0];
+  if (fields[1] === 0) return size !== 0 && pageNumber === fields[0];
+  // A tear within the frame's header can leave the fields of an old commit before a new checksum.
+  const mayBeTorn = offset % SECTOR_BYTES + FRAME_HEADER_BYTES > SECTOR_BYTES;
+  return size !== 0 || !mayBeTorn;
+}
+
+/** Yields the whole frames of the log. A frame's page is valid until the next frame is read. */
+function* framesIn(file: number, pageBytes: number): Generator<Frame> {
+  const bytes = FRAME_HEADER_BYTES + pageBytes;
+  const words = new Int32Array(bytes / 4);
+  const view = new DataView(words.buffer);
+  const page = words.subarray(FRAME_HEADER_BYTES / 4);
+  for (let offset = HEADER_BYTES; fill(words, file, offset); offset += bytes) {
+    const fields: Pair = [words[0] as number, words[1] as number];
+    yield { offset, fields, salt: numbersAt(view, 8), checksum: numbersAt(view, 16), page };
+  }
+}
+
+/** Reads the words at this offset of the file. Returns false if the file ends before their end. */
+function fill({ buffer }: Int32Array, file: number, position: number): boolean {
+  return readSync(file, new Uint8Array(buffer), { position }) === buffer.byteLength;
+}
+
+/** Continues SQLite's checksum over these words. */
+function sum([a, b]: Pair, words: ArrayLike<number>): Pair {
+  for (let at = 0; at < words.length; at += 2) {
+    a = (a + (words[at] as number) + b) | 0;
+    b = (b + (words[at + 1] as number) + a) | 0;
+  }
+  return [a, b];
+}
+
+/** The inverse of {@link sum}: returns the checksum as it was before these words. */
+function unsum([a, b]: Pair, words: ArrayLike<number>): Pair {
+  for (let at = words.length - 2; at >= 0; at -= 2) {
+    b = (b - (words[at + 1] as number) - a) | 0;
+    a = (a - (words[at] as number) - b) | 0;
+  }
+  return [a, b];
+}
+
+function numbersAt(view: DataView, offset: number): Pair {
+  return [view.getInt32(offset), view.getInt32(offset + 4)];
+}
+
+function isSame(one: Pair, other: Pair): boolean {
+  return one[0] === other[0] && one[1] === other[1];
+}
