@@ -13,6 +13,7 @@ import { exportCluster, type ExportFlags } from "./admin/backup/export.ts";
 import { importCluster } from "./admin/backup/import.ts";
 import { change, type ChangeFlags } from "./admin/changes.ts";
 import { exitAfter } from "./admin/exit_after.ts";
+import { init } from "./admin/init.ts";
 import { showKey } from "./admin/key.ts";
 import { repair } from "./admin/repair.ts";
 import { safeToStop } from "./admin/safe_to_stop.ts";
@@ -95,6 +96,7 @@ function choices(text: string, earlier: readonly string[] = []): string[] {
   return [...earlier, text];
 }
 
+verb("init", "create a new cluster, once, from the nodes that wait with --peers", init);
 verb("status", "show all members; exit with 1 unless the cluster is healthy", status)
   .option("--strict", "also exit with 1 if there is any warning");
 withNewNode(changeVerb("join", "let a waiting node join", (url) => ({ url })));

@@ -3,6 +3,7 @@
  * for `admin`.
  */
 import type { Survey } from "../../cluster/client/loss.ts";
+import { WAITS } from "../../cluster/client/members.ts";
 import { type Finding, findingsOf } from "../../lib/health/findings.ts";
 import type { Losses } from "../../lib/health/losses.ts";
 import { UPGRADE_STEP } from "../../lib/health/releases.ts";
@@ -16,6 +17,7 @@ import { wrapped } from "./output.ts";
  */
 const SILENCES: readonly (readonly [string, Silence["code"]])[] = [
   ["is a node of another cluster", "displaced"],
+  [WAITS, "waiting"],
   [UPGRADE_STEP, "too-old"],
   ["certificate has expired", "certificate-expired"],
   ["certificate is not yet valid", "certificate-not-yet-valid"],

@@ -3,6 +3,7 @@ import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { type Survey, survey } from "../../cluster/client/loss.ts";
 import { judge, type Judgement, NO_ANSWER } from "../../lib/health/findings.ts";
 import { shareOf } from "../../lib/health/health.ts";
+import { waitingFinding } from "../../lib/health/waiting.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { KvAccess } from "../../lib/node_api/kv_access.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
@@ -12,6 +13,7 @@ import { askerOf, findingLines, lossFields } from "./findings.ts";
 import {
   cutOffFrom,
   findMembers,
+  isWaiting,
   type Members,
   type ReachedMember,
 } from "../../cluster/client/members.ts";
@@ -20,7 +22,7 @@ import { type AdminWarning, lagWarnings } from "./member_warnings.ts";
 import { report, table } from "./output.ts";
 import { upkeepLines } from "./upkeep_table.ts";
 
-type State = "up" | "leaving" | "recovering" | "not-ready" | "down";
+type State = "up" | "leaving" | "recovering" | "not-ready" | "waiting" | "down";
 
 /**
  * One member's row in the status table. `version`, `kvAccess` and the counts are null if the member
@@ -60,8 +62,9 @@ export async function status(access: Access, flags: { readonly strict?: true }):
   const found = await findMembers(access, access.urls).catch((error) => {
     // A script that reads `--json` still gets an object when the whole cluster is down.
     const { kind, message } = asFailure(error);
-    const nothing = { healthy: false, nodes: [], findings: [NO_ANSWER], error: message };
-    if (kind !== "refused") report(access.isJson, nothing, findingLines([NO_ANSWER]).slice(1));
+    const finding = isWaiting(error) ? waitingFinding(access.urls, access.flags) : NO_ANSWER;
+    const nothing = { healthy: false, nodes: [], findings: [finding], error: message };
+    if (kind !== "refused") report(access.isJson, nothing, findingLines([finding]).slice(1));
     throw error;
   });
   const examined = await examine(access, found);
@@ -112,7 +115,8 @@ export async function examine(access: Access, found: Members): Promise<Examinati
     const unknown = { version: null, kvAccess: null, keys: null, hints: null, bytesOnDisk: null };
     const uncounted = { liveKeys: null, deletedKeys: null, upkeep: null };
     const warned = warningFields([{ code: "down", text: member.failure.message }]);
-    return { ...known, state: "down", ...unknown, ...uncounted, ...warned };
+    const state = isWaiting(member.failure) ? "waiting" : "down";
+    return { ...known, state, ...unknown, ...uncounted, ...warned };
   }));
   const reports = await Promise.all(nodes.map(async ({ id, url, warnings, warningCodes }) => {
     const own = cluster.reached.find((member) => member.id === id)?.status;

@@ -159,6 +159,14 @@ function isSameCluster(a: NodeStatus, b: NodeStatus): boolean {
   return disks.length === 0 || b.members.some(({ dataId = "" }) => disks.includes(dataId));
 }
 
+/** The words that tell a waiting node's answer from that of a node that is stopping. */
+export const WAITS = "it waits for a";
+
+/** True if this failure to get a status comes from a node that waits for a cluster. */
+export function isWaiting({ message }: ClusterError): boolean {
+  return message.includes(WAITS);
+}
+
 export function noAnswer(failures: readonly ClusterError[]): ClusterError {
   const kind = failures.some((failure) => failure.kind === "refused") ? "refused" : "failed";
   const causes = failures.map(({ message }) => message).join("; ");

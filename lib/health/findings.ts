@@ -106,10 +106,8 @@ export const NO_ANSWER: Finding = {
   nodes: [],
   share: 1,
   text: "no member answers at the given addresses.",
-  next:
-    "Give --url another member. If all are down, start them on their own disks: on empty ones " +
-    "they wait if they have --cluster-id, and else found a new cluster without keys. If one " +
-    "waits or refuses to start, do what its log says.",
+  next: "Give --url another member. If all are down, start them on their own disks. If one " +
+    "refuses to start, do what its log says.",
   grave: true,
 };
 
@@ -276,6 +274,7 @@ const EVIDENCE: Partial<Record<FindingCode, readonly string[]>> = {
  */
 const SILENCES = {
   "displaced": "has a node of another cluster at its address",
+  "waiting": "is waiting for its cluster with an empty store",
   "too-old": "is too old for this release",
   "certificate-expired": "has an expired certificate",
   "certificate-not-yet-valid": "has a certificate that is not valid yet",

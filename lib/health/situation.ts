@@ -16,6 +16,7 @@ export interface Silence {
   readonly reason: string;
   readonly code?:
     | "displaced"
+    | "waiting"
     | "too-old"
     | "certificate-expired"
     | "certificate-not-yet-valid"

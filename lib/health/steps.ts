@@ -279,8 +279,8 @@ function repairRecords(nodes: readonly NodeId[], situation: Situation): string {
   const discard = Math.min(situation.asker.config.n, situation.view.members.size) > 1
     ? `start ${oneByOne(nodes)} on an empty directory. Wait for "Healthy" after each start, and ` +
       "keep the old directory"
-    : `run ${situation.admin("export --partial --out rest.jsonl")}, start all nodes on empty ` +
-      "directories, and import that file. Keep the old directories";
+    : `run ${situation.admin("export --partial --out rest.jsonl")}, and import that file into ` +
+      "a new cluster. Keep the old directories";
   const repair = situation.asker.hasRepaired
     ? "If the warning stays, no other owner has a copy."
     : `Run ${situation.admin("repair")}: other owners that have a copy then replace the record.\n` +
@@ -308,6 +308,10 @@ export const STEPS = {
   "restoring": completeRestore,
   "ranges-lost": withRestoreAdvice(bringDisksBack),
   "down": unlessRestoring(startAgain),
+  "waiting": unlessRestoring((nodes) =>
+    `If a volume of ${listed(nodes)} is missing, stop the node, and mount the volume. A node ` +
+    "whose disk is gone is refilled once it reaches a member: its log says whom it waits for."
+  ),
   "storage-failing": (nodes, situation) =>
     `Make room on the disk of ${listed(nodes)}, or repair it, and delete nothing in the ` +
     `directory of its store${situation.paths(nodes)}. It goes on by itself.`,
@@ -392,10 +396,8 @@ export const STEPS = {
     )
   ),
   "single-copy": (_, situation) =>
-    "N cannot change. For three copies, keep clients away, and save the keys with " +
-    `${situation.admin("export --complete --out all.jsonl")}. Stop all nodes, keep their ` +
-    "directories, start them with --peers on empty ones, and run " +
-    `${situation.admin("import --in all.jsonl")}.`,
+    `N cannot change. For more copies, run ${situation.admin("export --out all.jsonl")}, and ` +
+    "import that file into a new cluster.",
   "secret-refused": (nodes) =>
     `Give ${listed(nodes)} the secret of the other members, and send SIGHUP.`,
   "settings-differ": () => "Restart the nodes that differ, one at a time, with equal flags.",

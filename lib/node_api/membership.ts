@@ -1,4 +1,4 @@
-/** The schemas of the requests and answers of `/membership`. */
+/** The schemas of the requests and answers of `/init` and `/membership`. */
 import * as z from "zod";
 import type { TransfersState } from "../dynamo/types/admin.ts";
 import { NAME_PATTERN, NAME_RULE } from "../dynamo/types/config.ts";
@@ -131,6 +131,10 @@ export const AcceptLossRequest = request({
     z.array(position, "a list of starts of ranges, as in /ring")
       .describe("The starts of the ranges that are lost or in doubt"),
   ),
+});
+
+export const Init = z.object({
+  created: flag("True if this request has created the cluster; false if there is one already"),
 });
 
 export const AcceptedLoss = z.object({

@@ -22,6 +22,7 @@ export const JSON_ROUTES = {
   "GET /debug/keys/{key}": { answer: "HeldRecord" },
   "POST /anti-entropy": { body: "AntiEntropyRequest", answer: "AntiEntropy" },
   "GET /anti-entropy/trees": { answer: "Trees" },
+  "POST /init": { answer: "Init" },
   "POST /membership/join": { body: "JoinRequest", answer: "Plan" },
   "POST /membership/leave": { body: "LeaveRequest", answer: "Plan" },
   "POST /membership/remove": { body: "RemoveRequest", answer: "Plan" },

@@ -11,7 +11,7 @@ import {
   parseIdentity,
 } from "../host/node_identity.ts";
 import { askNode, OneShotCallError } from "../rpc/one_shot_call.ts";
-import { isObject, validate } from "../codec/guards.ts";
+import { fits, validate } from "../codec/guards.ts";
 import {
   type ClusterAnswer,
   type ClusterView,
@@ -19,7 +19,7 @@ import {
   type PeerAnswer,
 } from "./cluster_choice.ts";
 import { parseInitialConfig } from "../config/cluster_config_file.ts";
-import { isCandidate } from "./founding.ts";
+import { WAITING_REPORT } from "./founding.ts";
 
 interface Credentials {
   readonly secret: string | null;
@@ -52,9 +52,8 @@ export async function askCluster(url: string, credentials: Credentials): Promise
     if (!(error instanceof OneShotCallError)) throw error;
     const { isRefusal, message: reason, data } = error;
     const kind = isRefusal ? "refused" : "silent";
-    if (isCandidate(data)) return { kind, url, reason, candidate: data };
-    const undecided = isObject(data) && data["undecided"];
-    return { kind, url, reason, ...isCandidate(undecided) && { undecided } };
+    if (!fits(WAITING_REPORT, data)) return { kind, url, reason };
+    return { ...data, kind, url, reason };
   }
 }
 

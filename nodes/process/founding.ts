@@ -1,16 +1,15 @@
 /**
  * How the nodes that `--peers` lists found exactly one cluster.
  *
- * A listed node without a cluster is a *candidate*. Only the candidate with the first id founds the
- * cluster, and only when all others have answered as candidates with the same list and fixed
- * settings. The founding is a single write to its disk. The others then get the cluster from any
- * node that has it. So if the founder is killed, there is either no cluster, or one that it hands
- * out after its restart.
+ * A listed node without a cluster is a *candidate*. Empty disks may be volumes that are not mounted,
+ * so candidates wait until an operator asks for a cluster with `admin init` (`waiting_server.ts`).
+ * Only the candidate with the first id founds it, and only if all others then answer as candidates
+ * with the same list and fixed settings. The founding is a single write to its disk. The others get
+ * the cluster from any node that has it. So if the founder is killed, there is either no cluster,
+ * or one that it hands out after its restart.
  *
- * Members that are not listed may be alive although all listed nodes have empty disks. So a node
- * first listens for their calls, and a node that is called never becomes a candidate
- * (`waiting_server.ts`). A member's call may come too late if many other members are down too. Only
- * `--cluster-id` rules out a second cluster (`expected_cluster.ts`).
+ * A node with a sign that its cluster exists *vetoes* the founding. One such sign is the call of a
+ * member that is not listed, so a node first listens for calls before it becomes a candidate.
  *
  * The configuration records each candidate's data id. A later empty disk has another id, so it is
  * refilled before it answers reads.
@@ -49,22 +48,39 @@ const CANDIDATE = g.object<Candidate>({
   fixedConfig: g.ANY_OBJECT,
 });
 
+/**
+ * What a waiting node tells a node that asks for its cluster. `undecided` describes the node, so
+ * that the founders can check that they agree. A founder of release 0.7, which needs no `admin
+ * init`, never takes a description under that name for a candidate.
+ */
+export interface WaitingReport {
+  readonly stance: "listening" | "candidate" | "veto";
+  readonly undecided?: Candidate;
+}
+
+export const WAITING_REPORT = g.object<WaitingReport>({
+  stance: g.oneOf("listening", "candidate", "veto"),
+  undecided: g.optional(CANDIDATE),
+});
+
 /** The result of asking a node that has no cluster, does not answer, or refuses the question. */
-export type NoCluster =
-  & { readonly url: string; readonly kind: "silent" | "refused"; readonly reason: string }
-  & { readonly candidate?: Candidate }
-  /**
-   * `undecided` describes a node that is not yet a candidate, because it is still listening or was
-   * called by a member. It is used only to check that the founders agree.
-   */
-  & { readonly undecided?: Candidate };
+export interface NoCluster extends Partial<WaitingReport> {
+  readonly url: string;
+  readonly kind: "silent" | "refused";
+  readonly reason: string;
+}
 
 /** The reason why a node cannot start yet. */
 export interface Wait {
   readonly reason: string;
   /** Only the first reason with each topic is logged. Default: the reason itself. */
   readonly topic?: string;
+  /** True if a node vetoes the founding, so that repeating `admin init` will not help. */
+  readonly isVetoed?: boolean;
 }
+
+/** The wait of candidates that lack nothing but `admin init`. */
+export const NO_CLUSTER_LISTED: Wait = { reason: "no node of --peers has a cluster" };
 
 const LISTEN_MS_MIN = 1_000;
 const LISTEN_MS_MAX = 10_000;
@@ -101,13 +117,9 @@ export function candidateOf(flags: NodeFlags, id: NodeId, dataId: string): Candi
   };
 }
 
-export function isCandidate(given: unknown): given is Candidate {
-  return g.fits(CANDIDATE, given);
-}
-
 /**
  * Decides what to do when no peer has a cluster. Returns the configuration of a new cluster if this
- * node should found it, and otherwise the reason to wait. Throws {@link ConfigError} if waiting
+ * node can found it, and otherwise the reason to wait. Throws {@link ConfigError} if waiting
  * will not help.
  */
 export function foundAmong(
@@ -128,10 +140,9 @@ export function foundAmong(
     if (answer?.kind === "refused") {
       throw new ConfigError(`Cannot ask '${id}' of --peers at ${url}: ${answer.reason}`);
     }
-    const candidate = id === own.id ? own : answer?.candidate;
-    const described = candidate ?? answer?.undecided;
-    if (isListed && described !== undefined) requireAgreement(own, described, { id, url });
-    if (candidate === undefined) {
+    const candidate = id === own.id ? own : answer?.undecided;
+    if (isListed && candidate !== undefined) requireAgreement(own, candidate, { id, url });
+    if (candidate === undefined || (id !== own.id && answer?.stance !== "candidate")) {
       silent.set(id, `'${id}' at ${url} (${answer?.reason ?? "no answer"})`);
       return [];
     }
@@ -140,15 +151,16 @@ export function foundAmong(
   });
   if (silent.size > 0) {
     const why = isListed
-      ? "a cluster is founded only when every peer has answered that it has none"
+      ? "a cluster can be created only when every peer has answered that it has none"
       : `'${own.id}' is not in --peers, and joins their cluster`;
+    const isVetoed = answers.some(({ stance }) => stance === "veto");
     return {
       reason: `waiting for ${[...silent.values()].join(", ")}: ${why}`,
-      topic: [...silent.keys()].join(),
+      topic: `${[...silent.keys()]} ${isVetoed}`,
+      isVetoed,
     };
   }
-  const founder = peers[0]?.id;
-  if (founder !== own.id) return { reason: `waiting for '${founder}' to found the cluster` };
+  if (peers[0]?.id !== own.id) return NO_CLUSTER_LISTED;
   const random = SeededRandom.from(flags.seed ?? defaultRingSeed() ?? own.dataId).child("ring");
   const owners = members.map(({ url: _, dataId: __, ...owner }) => owner);
   return { config, members, ring: makeInitialRing(owners, config, random) };

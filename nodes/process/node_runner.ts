@@ -151,11 +151,12 @@ export class NodeRunner {
       // Check again, because a volume may have been mounted since the check before the opening.
       await this.inquiry.requireExpectedDisk(stored);
       const disk = claim === undefined ? stored : { ...stored, holdsWrites: false };
-      const waiting = await this.openWhileWaiting(disk);
+      const veto = this.inquiry.vetoOf(opened);
+      const waiting = await this.openWhileWaiting(disk, veto);
       this.waiting = waiting;
       // The credentials may have been reloaded while the port was being opened.
       waiting?.useCredentials(this.options);
-      const setup = await this.inquiry.decide(opened, disk, { claim, moved }, waiting).finally(() =>
+      const setup = await this.inquiry.decide(veto, disk, { claim, moved }, waiting).finally(() =>
         waiting?.close()
       );
       if (setup.self.id !== this.likelyId) this.log = this.options.openLog(setup.self.id);
@@ -200,7 +201,10 @@ export class NodeRunner {
    * Opens the port of a node that may have to wait for its peers, because of `--peers` or
    * `--cluster-id`. Returns null for any other node, and for one that does not know its port yet.
    */
-  private async openWhileWaiting(disk: DiskMemory): Promise<WaitingServer | null> {
+  private async openWhileWaiting(
+    disk: DiskMemory,
+    veto: string | null,
+  ): Promise<WaitingServer | null> {
     const { flags } = this;
     const mayWait = flags.clusterId === undefined
       ? flags.peers !== undefined && !hasCluster({ flags, disk }, this.likelyId)
@@ -219,7 +223,7 @@ export class NodeRunner {
     if (!hasPort && this.inquiry.knownUrls.length > 0) return null;
     if (flags.port === 0) this.flags = { ...flags, port: url ? portOf(url) : facts.freePort };
     const address = ownAddress(this.flags, disk.lastStart?.address ?? { ...url && { url } });
-    return await openWaitingServer(this.options, address, { id, flags, knownPeers, log });
+    return await openWaitingServer(this.options, address, { id, flags, knownPeers, log, veto });
   }
 
   /**

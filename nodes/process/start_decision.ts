@@ -9,7 +9,7 @@
  * | a used cluster    | keeps it; refuses another cluster   | keeps it                            |
  *
  * With `--peers`, a node without a used cluster takes the cluster of a listed node. If none has
- * one, the node waits or founds it (`founding.ts`). A node with a used cluster keeps it, and waits
+ * one, the node waits for `admin init` (`founding.ts`). A node with a used cluster keeps it, and waits
  * for nobody. `--cluster-id` narrows all these rules (`expected_cluster.ts`).
  *
  * A node whose id is not a member's starts as a *non-member*: it stores nothing and forwards
@@ -65,7 +65,7 @@ type StartDecision = NodeSetup | (Wait & { readonly kind: "wait" | "refuse" });
 
 const NOTHING_RESTORED =
   "--restored is given, but the store is empty, and no known peer has a cluster. " +
-  `Put the snapshot where --kv points. If only this node's is gone, give ${JOIN_FLAGS}. To found ` +
+  `Put the snapshot where --kv points. If only this node's is gone, give ${JOIN_FLAGS}. To create ` +
   "a new cluster, leave the flag out";
 
 export function decideStart(facts: StartFacts): StartDecision {
@@ -84,6 +84,8 @@ export function decideStart(facts: StartFacts): StartDecision {
       // With peers, wait instead of refusing: members that are not listed may still call.
       return { kind: others?.length ? "wait" : "refuse", reason: NOTHING_RESTORED };
     }
+    // `admin init` needs the secret even if `--peers` lists no other node.
+    if (cluster.origin === "founded" && others !== undefined) requireSecret(facts, host, 1);
     return setUp(facts, id, cluster);
   } catch (error) {
     if (error instanceof ConfigError) return { kind: "refuse", reason: error.message };
@@ -114,6 +116,7 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
         `If keys are lost, '${commandLine("admin export --store")}' saves those of this store`,
     );
   }
+  if (config.n === 1) requireWantedSingleCopy(flags, id, membership);
   const member = membership.isActive(id) ? entry?.member : undefined;
   const isAlone = membership.isInitial && membership.peers.length === 0 && member !== undefined &&
     file === undefined;
@@ -168,7 +171,6 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
       ...member === undefined
         ? []
         : copyWarnings(config, membership.peers.length + 1).map(({ text }) => text),
-      ...isAlone && config.n === 1 ? trialWarnings(flags) : [],
       ...addressWarnings(id, address, hasMoved ? formerUrl : null, flags.peers !== undefined),
       ...cleartextWarnings(id, url, membership),
       ...opensKv(facts) ? ["/kv has demanded a token, and is open to every client"] : [],
@@ -177,15 +179,22 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
 }
 
 /**
- * Returns a warning for a lone node with N=1 whose `--peers` would have founded a cluster with more
- * copies on an empty store.
+ * Throws if `--peers` would grow a lone node with N=1, and `--n 1` does not ask for that. N cannot
+ * change, so a trial's default would leave the cluster with one copy of each key for good.
  */
-function trialWarnings({ peers = [], config }: NodeFlags): string[] {
-  if (peers.length < 2 || config.n !== undefined) return [];
-  return [
-    "this store holds a cluster with N=1 from an earlier start, so --peers founds none: the " +
-    "listed nodes join that one, and each key has only one copy",
-  ];
+function requireWantedSingleCopy(flags: NodeFlags, id: NodeId, membership: Membership): void {
+  const [lone, ...others] = membership.entries().map(({ member }) => member.id);
+  const isGrowing = flags.peers?.some((peer) => peer.id !== id) && (lone === id || flags.admit);
+  if (!isGrowing || others.length > 0 || flags.config.n === 1) return;
+  const store = lone === id ? flags.kv : `the store of '${lone}'`;
+  throw new ConfigError(
+    `Cannot start '${id}' with --peers: ${store} holds the cluster of a lone node, whose N=1 ` +
+      `cannot change. For a new cluster, start '${lone}' with --peers on an empty directory; ` +
+      `'${
+        commandLine("admin export --store")
+      }' saves the old store's keys for an import. To grow ` +
+      "this cluster with only one copy of each key, give every node --n 1",
+  );
 }
 
 /** Returns warnings about the reasons why peers may not find the node at this address. */

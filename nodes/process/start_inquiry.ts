@@ -1,6 +1,7 @@
 /** Gathers the facts for `start_decision.ts` from a node's peers, until they allow a start. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import { waitingAdvice } from "../../lib/health/waiting.ts";
 import type { NodeFlags } from "../config/flags.ts";
 import { HOST_DEFAULT } from "../config/own_address.ts";
 import { freePortOn } from "../system/ports.ts";
@@ -15,7 +16,7 @@ import {
 import { membershipIn, type PeerAnswer, type StartFacts } from "./cluster_choice.ts";
 import { type DiskMemory, previewMemory } from "./disk_memory.ts";
 import { answersOf, whyOtherDisk } from "./expected_cluster.ts";
-import { candidateOf } from "./founding.ts";
+import { candidateOf, NO_CLUSTER_LISTED } from "./founding.ts";
 import type { KnownPeersFile } from "./known_peers.ts";
 import type { NodeLog, NodeOptions } from "./node.ts";
 import type { NodeStore } from "./node_store.ts";
@@ -72,20 +73,37 @@ export class StartInquiry {
     if (why !== null) throw new StartError(why);
   }
 
+  /**
+   * Returns the sign that this node's cluster exists although its store is empty; null if there is
+   * none. A new cluster in that one's place would report its keys as absent.
+   */
+  vetoOf({ isReplacement }: NodeStore): string | null {
+    const { flags: { clusterId, restored }, likelyId, knownPeers } = this.runner;
+    if (clusterId !== undefined) return `waiting for the cluster of its --cluster-id ${clusterId}`;
+    if (restored !== undefined) return `waiting for the restore of its --restored ${restored}`;
+    const { id, urls, hasJoined } = knownPeers.read();
+    const wasJoined = hasJoined === true && id === likelyId && urls.length > 0;
+    if (!isReplacement && !wasJoined) return null;
+    return `waiting for a peer of '${likelyId}' to answer, as its store is empty. To create a new ` +
+      `cluster instead, delete ${knownPeers.path} and start again`;
+  }
+
   /** Asks the peers until the node may start, and returns its setup. Throws {@link StartError}. */
   async decide(
-    opened: NodeStore,
+    veto: string | null,
     disk: DiskMemory,
     findings: Findings,
     waiting: WaitingServer | null,
   ): Promise<NodeSetup> {
-    const { options, likelyId, knownPeers } = this.runner;
-    const { id, urls, hasJoined } = knownPeers.read();
-    const wasJoined = hasJoined === true && id === likelyId && urls.length > 0;
-    const forPeers = `waiting for a peer of '${likelyId}' to answer, as its store is empty. To ` +
-      `found a new cluster instead, delete ${knownPeers.path} and start again`;
+    const { options, likelyId, flags: { peers, clusterId } } = this.runner;
     const logged = new Set<string>();
+    const logOnce = (text: string, topic = text) => {
+      if (!logged.has(topic)) this.runner.log.info(text);
+      logged.add(topic);
+    };
     while (true) {
+      // Only answers that are given after the request of `admin init` may lead to a founding.
+      const isInitAsked = waiting?.isInitAsked === true;
       const facts = await this.gatherFacts(disk, findings, waiting);
       let decision = decideStart(facts);
       if (decision.kind === "start" && decision.formerUrl !== null) {
@@ -95,16 +113,16 @@ export class StartInquiry {
         });
       }
       if (decision.kind === "refuse") throw new StartError(decision.reason);
-      // A member that has lost its store must not found a new cluster, which would report its keys
-      // as absent.
-      const veto = opened.isReplacement || wasJoined ? forPeers : waiting?.whyNoFounding() ?? null;
-      if (decision.kind === "start" && decision.role === "founder" && veto !== null) {
-        decision = { kind: "wait", reason: veto };
+      if (decision.kind === "start" && decision.role === "founder") {
+        const why = waiting?.whyNoFounding() ?? (veto === null ? null : { reason: veto });
+        const wait = why ?? (peers === undefined || isInitAsked ? null : NO_CLUSTER_LISTED);
+        if (wait !== null) decision = { kind: "wait", ...wait };
       }
       if (decision.kind === "start") {
         if (waiting === null || waiting.candidate === null) {
           const { flags, log } = this.runner;
           await requireOwnUrl(decision, { flags, disk, log }, this.runner.options);
+          waiting?.answerInit({ created: decision.role === "founder" });
           return decision;
         }
         // Withdraw as a candidate, and ask again before starting. Otherwise this could happen:
@@ -115,13 +133,17 @@ export class StartInquiry {
         waiting.candidate = null;
         continue;
       }
-      // A node with `--cluster-id` is never a candidate, so no other node can found with it either.
-      if (waiting !== null && this.runner.flags.clusterId === undefined) {
+      if (isInitAsked) waiting?.answerInit(decision);
+      // A node with `--cluster-id` takes its settings from its cluster, so it has none to compare.
+      if (waiting !== null && clusterId === undefined) {
         waiting.candidate = candidateOf(this.runner.flags, likelyId, disk.dataId);
+        const url = peers?.find(({ id }) => id === likelyId)?.url;
+        if (veto !== null) logOnce(veto);
+        else if (url !== undefined && waiting.callers.length === 0) {
+          logOnce(`waiting for a cluster, as ${options.kv} is empty. ${waitingAdvice(url)}`);
+        }
       }
-      const { reason, topic = reason } = decision;
-      if (!logged.has(topic)) this.runner.log.info(reason);
-      logged.add(topic);
+      logOnce(decision.reason, decision.topic);
       await pause(ASK_AGAIN_MS);
     }
   }

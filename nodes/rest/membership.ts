@@ -57,6 +57,17 @@ function changeRoute<Example>(summary: string, description: string, example: Exa
 export function membershipRoutes(service: NodeService): JsonRoutes {
   const plans = new Plans(service);
   return {
+    // A node without a cluster answers this route in `process/waiting_server.ts`.
+    "POST /init": {
+      access: "secret",
+      summary: "Create the cluster of the nodes that wait with `--peers`, as `admin init` does",
+      answers: {
+        200: "The node has a cluster",
+        409: "A listed node has a sign that its cluster exists",
+        503: "A listed node does not answer, or still listens for the members of a cluster",
+      },
+      handle: () => ({ created: false }),
+    },
     "POST /membership/join": {
       ...changeRoute(
         "Let a node join",

@@ -29,6 +29,7 @@ const EXPLANATIONS: Readonly<Record<Code, string>> = {
   "down": "The recovery guide covers the loss of [one disk](recovery.md#one-disk-is-lost), " +
     "[most machines](recovery.md#most-machines-are-gone) and " +
     "[all machines](recovery.md#all-machines-are-gone).",
+  "waiting": "A node has an empty store, and has found no running member of a cluster.",
   "storage-failing": "The disk is [full or failing](#disks).",
   "refused": "The member has the wrong secret or certificate.",
   "withheld": "The member [serves no keys](security-reference.md#a-node-without-the-token) while " +
