@@ -141,7 +141,7 @@ export function describeAnswer(timing: RequestTiming): string {
   const quorum = describeQuorum(timing);
   const at = formatMs(servedMs);
   if (outcome === "ok" || outcome === "absent") return `${quorum}, client answered at ${at}`;
-  if (outcome === "range-lost") return `no value in a lost range: error at ${at}`;
+  if (outcome === "range-lost") return `no value, and disks are missing: error at ${at}`;
   const answered = replicaTimings.filter((replica) => replica.outcome === "answered");
   return `${quorum}, ${describeShortfall(timing, answered.length)}: error at ${at}`;
 }

@@ -215,7 +215,7 @@ function claimsOf(timeline: Timeline, explanation, sentence) {
       assert.ok(isMoved || !answered.some((node) => owners.includes(node)));
     }],
     [
-      /^No owner has the earlier data of this range/,
+      /^Disks of this range are missing/,
       () => assert.equal(first.reason, "range-lost"),
     ],
     [

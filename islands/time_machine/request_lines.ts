@@ -60,7 +60,7 @@ function resultOf({ kind, outcome, values, merged, acks, reason, listing }: Oper
   if (reason === "range-lost") {
     if (kind === "list") return "failed (a range is lost)";
     return kind === "get"
-      ? "failed (no value was found, but the key’s range is lost)"
+      ? "failed (no value was found, but the key’s range is lost or in doubt)"
       : "failed (the key’s range is lost or in doubt)";
   }
   if (outcome !== "ok") {

@@ -148,7 +148,8 @@ export class DynamoClient<Given extends "resolve" = never> {
   }
 
   /**
-   * Reads a key. Fails with the code `range-lost` if it finds no value and the key's range is lost.
+   * Reads a key. Fails with the code `range-lost` if it finds no value, and the key's range is lost
+   * or in doubt.
    */
   get<Own extends Resolver<StoredValue>>(
     key: string,
@@ -170,7 +171,7 @@ export class DynamoClient<Given extends "resolve" = never> {
 
   /**
    * Writes a key. Rejects with a `TypeError` if the value cannot be stored without loss. With
-   * `replace`, nothing is written if the read fails, and a lost range is treated as in `update`.
+   * `replace`, nothing is written if the read fails, and `range-lost` is treated as in `update`.
    */
   async put(
     key: string,
@@ -206,8 +207,8 @@ export class DynamoClient<Given extends "resolve" = never> {
    *
    * `change` gets the value after siblings are resolved, or null if the key has no value. If
    * `change` returns null, nothing is written. The update fails if there are siblings and no
-   * resolver. Nothing is locked: two concurrent updates are both kept, as siblings. If no value is
-   * found in a lost range, `change` gets null and the result has `rangeLost`.
+   * resolver. Nothing is locked: two concurrent updates are both kept, as siblings. If the read
+   * fails with `range-lost`, `change` gets null and the result has `rangeLost`.
    */
   async update(
     key: string,

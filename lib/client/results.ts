@@ -87,8 +87,8 @@ export type DeleteResult = PutResult & {
 /** A field in the result of a change that first reads the key, such as `update`. */
 export interface RangeLost {
   /**
-   * Set if the read found no value and the key's range is lost. A disk that returns may bring an
-   * old value back, as a sibling.
+   * Set if the read found no value and the key's range is lost or in doubt. A disk that returns
+   * may bring an old value back, as a sibling.
    */
   readonly rangeLost?: true;
 }

@@ -4,6 +4,7 @@ import { SiblingWatch } from "./counters.ts";
 import type { NodeContext } from "./node_context.ts";
 import type { Parts } from "./parts.ts";
 import type { StorageCompletion } from "./records/record_changes.ts";
+import { isInDoubt } from "./requests/disk_limits.ts";
 import { refusal } from "./types/errors.ts";
 import type { NodeId } from "./types/ids.ts";
 import { twinDotsIn } from "./versions/twins.ts";
@@ -59,7 +60,9 @@ export class StorageCompletions {
     const { node } = this;
     if (read.kind === "request") {
       const reply = { status: "record", siblings: record?.siblings ?? [] } as const;
-      node.out.respond(read.request, caveat === undefined ? reply : { ...reply, doubt: caveat });
+      // A transfer needs the caveat `damaged` to carry the mark along, so a doubt does not hide it.
+      const doubt = caveat ?? (isInDoubt(node, key) ? "lost" : undefined);
+      node.out.respond(read.request, doubt === undefined ? reply : { ...reply, doubt });
       return;
     }
     if (read.kind === "orphan") {

@@ -142,7 +142,7 @@ function losses({ losses: { lost, doubtful, missing } }: Situation): Diagnosis[]
       share: doubtful.share,
       text: `${extent(doubtful, "in doubt")}, because ` +
         `${isLost ? "some of those disks also held them" : disks}. Acknowledged writes may be ` +
-        "only there, so a get may find an older value, or " +
+        "only there, so a get may find an older value, and fails if it finds " +
         `none.${isLost ? "" : " Until this ends, nothing is reaped."}`,
       grave: true,
     },

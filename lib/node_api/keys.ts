@@ -78,7 +78,7 @@ export const Written = z.object({
     "The number of values that the write has left at its coordinator, if there are several",
   ).exactOptional(),
   rangeLost: z.literal(true).describe(
-    "Only for a put with replace whose read found no value in a lost range: an old value may " +
+    "Only for a put with replace whose read failed with `range-lost`: an old value may " +
       "come back as a sibling",
   ).exactOptional(),
   replicas: z.array(ReplicaTrace)

@@ -216,7 +216,7 @@ Deno.test("doubt: a lost range that has all new owners is complete when the volu
 
 const TWO_WIPES = [wipe("n2", 1_000), wipe("n3", 1_000)];
 
-Deno.test("doubt: a delete needs a context until it ends, and gets answer", () => {
+Deno.test("doubt: until it ends, a delete needs a context, and a get must find a value", () => {
   const story = play(scenarioOf(
     3,
     {},
@@ -227,15 +227,17 @@ Deno.test("doubt: a delete needs a context until it ends, and gets answer", () =
     each("delete", 4_000),
     each("get", 4_500),
     each("delete-blind", 9_000),
+    each("get", 9_500),
   ));
   assert.deepEqual(story.end().violations, []);
-  const answers = [3_000, 3_500, 4_000, 4_500, 9_000].map(story.answers);
-  assert.deepEqual(answers, [["range-lost"], [1], [0], [0], [0]]);
+  const answers = [3_000, 3_500, 4_000, 4_500, 9_000, 9_500].map(story.answers);
+  assert.deepEqual(answers, [["range-lost"], [1], [0], ["range-lost"], [0], [0]]);
 });
 
 for (const unaware of [[], ["n1"], ["n2", "n3", "n4", "n5"]]) {
-  Deno.test(`doubt: only its ranges refuse deletes, if ${unaware.length} nodes have not heard of it`, () => {
-    const story = play(scenarioOf(5, {}, TWO_WIPES, each("delete-blind", 5_000)));
+  Deno.test(`doubt: only its ranges refuse reads, if ${unaware.length} nodes have not heard of it`, () => {
+    const reads = [each("get", 5_000), each("delete-blind", 5_200)];
+    const story = play(scenarioOf(5, {}, TWO_WIPES, ...reads));
     const world = story.until(4_999);
     for (const id of unaware) {
       const { doubts } = world.machine(world.indexOf(id)).replica!["node"].recovery;

@@ -57,7 +57,7 @@ Deno.test("the first disk that returns gives the others a grace time to follow",
     each("get", 11_000),
   ));
   assert.deepEqual(story.end().violations, []);
-  assert.deepEqual([7_000, 11_000].map(story.answers), [[0], [1]]);
+  assert.deepEqual([7_000, 11_000].map(story.answers), [["range-lost"], [1]]);
 });
 
 Deno.test("a disk that had been replaced begins no era for a grace time when it is used again", () => {
@@ -111,7 +111,7 @@ Deno.test("one disk that was ever complete is enough, also an old backup that is
     each("get", 5_000, {}, ["never"]),
   ));
   assert.deepEqual(story.end().violations, []);
-  assert.deepEqual([4_000, 5_000].map(story.answers), [[1], [0]]);
+  assert.deepEqual([4_000, 5_000].map(story.answers), [[1], ["range-lost"]]);
 });
 
 Deno.test("a last owner is removed only by force, and its ranges are lost on their new owners", () => {

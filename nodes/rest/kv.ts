@@ -55,9 +55,9 @@ const FAILURES: Readonly<Record<number, DocumentedAnswer>> = {
   503:
     "Too few replicas answered, or the node is overloaded, is stopping, or is turned away by too " +
     "many members for a write; see `definite`. Recovering replicas do not count for reads: " +
-    "`detail` names them and the nodes that they wait for. A get that finds nothing in a lost " +
-    "range is the problem `range-lost`: the key may be on a missing disk. So is every delete " +
-    "without a context there, or in a range that is in doubt",
+    "`detail` names them and the nodes that they wait for. A get that finds nothing in a range " +
+    "that is lost or in doubt is the problem `range-lost`: the key may be on a missing disk. So " +
+    "is every delete without a context there",
 };
 
 export function kvRoutes({ config }: NodeService, kv: KvHandlers): RouteTable {

@@ -91,9 +91,9 @@ const EXPLANATIONS: Readonly<Record<NodeProblemCode, Explanation>> = {
       "that are down, start those members.",
   },
   "range-lost": {
-    cause: "In a [lost range](recovery-reference.md#lost-ranges-and-ranges-in-doubt), this code " +
-      "answers a listing, a get that finds no value, and a delete without a context. In a range in " +
-      "doubt, it answers only a delete without a context.",
+    cause: "In [such a range](recovery-reference.md#lost-ranges-and-ranges-in-doubt), this code " +
+      "answers a get that finds no value, and a delete without a context. In a lost range, it " +
+      "also answers a listing.",
     remedy: "Follow the advice of `dynamo admin status`. To delete a key meanwhile, send the " +
       "context of a get that found the key.",
   },

@@ -378,7 +378,7 @@ function describeRequest(
     case "range-lost":
       return {
         kind: "trouble",
-        text: `${event.method} ${event.key}: no value found in a lost range, ${took}`,
+        text: `${event.method} ${event.key}: no value found, and disks are missing, ${took}`,
       };
     default: {
       const answers = `${quorum}, ${describeShortfall(event, answered.length)}`;

@@ -2,10 +2,11 @@
 import type { Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import { positionOf } from "../ring/position.ts";
-import { type DynamoError, refusal } from "../types/errors.ts";
+import type { DynamoError } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { Caveat } from "../types/records.ts";
 import type { GetCoordinator } from "./get_coordinator.ts";
+import { rangeLost } from "./quorum_failures.ts";
 
 /**
  * True if this node must coordinate the write even if its own disk fails. Either forwarding found
@@ -22,19 +23,21 @@ export function isLastResort(origin: Origin): boolean {
 }
 
 /**
+ * True if this node knows that the key's range is in doubt, so that a missing disk may have values
+ * that no read finds. News of a doubt takes time to spread, so the forwarder, the coordinator and
+ * each replica of a read all check. See "Ranges in doubt" in docs/design.md.
+ */
+export function isInDoubt({ recovery: { doubts }, out }: NodeContext, key: string): boolean {
+  return doubts.areOpen && out.guard("read-in-doubt", doubts.covers(positionOf(key)));
+}
+
+/**
  * Returns the error for a delete without a context if the key's range is in doubt; otherwise null.
  * Such a delete removes only the values that it reads, so a missing disk that returns would bring
- * other values back. News of a doubt takes time to spread, so the forwarder, the coordinator and
- * each replica all check. See "Ranges in doubt" in docs/design.md.
+ * other values back.
  */
-export function whyNoBlindDelete({ recovery, out }: NodeContext, key: string): DynamoError | null {
-  const isInDoubt = recovery.doubts.areOpen && recovery.doubts.covers(positionOf(key));
-  if (!out.guard("delete-in-doubt", isInDoubt)) return null;
-  return refusal(
-    "range-lost",
-    `Only a delete with a context can remove values of '${key}', because its range is lost or in ` +
-      "doubt: a missing disk may have further values. `admin status` says what to do",
-  );
+export function whyNoBlindDelete(node: NodeContext, key: string): DynamoError | null {
+  return isInDoubt(node, key) ? rangeLost(key, "delete") : null;
 }
 
 /**

@@ -10,8 +10,9 @@ import { type DynamoError, refusal } from "../types/errors.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply, RequestOf } from "../types/peer_messages.ts";
 import type { Coordination } from "./coordination.ts";
-import { whyNoBlindDelete } from "./disk_limits.ts";
+import { isInDoubt, whyNoBlindDelete } from "./disk_limits.ts";
 import { formatRequestId, ForwardCore, rankCoordinators } from "./forward_core.ts";
+import { rangeLost } from "./quorum_failures.ts";
 import { resolveOptions, validateRequest } from "./request_options.ts";
 
 /**
@@ -116,7 +117,10 @@ export class ForwardDriver {
 
   onReply(conversation: Conversation, forward: ForwardCore, reply: PeerReply): void {
     if (reply.status === "forwarded") {
-      this.end(conversation, forward, reply.reply);
+      const isAbsent = reply.reply.status === "read" && reply.reply.siblings.length === 0;
+      if (isAbsent && isInDoubt(this.node, forward.key)) {
+        this.end(conversation, forward, { status: "error", error: rangeLost(forward.key, "get") });
+      } else this.end(conversation, forward, reply.reply);
     } else if (reply.status === "error" && mayTryElsewhere(reply.error)) {
       forward.pending--;
       forward.reasons.push(reply.error.message);

@@ -14,7 +14,7 @@ export interface InconclusiveAnswers {
   readonly nodes: readonly NodeId[];
   /** How many of the replies that do not count towards R are from nodes asked as owners. */
   readonly primaries: number;
-  /** True if a reply does not count because its sender says that the key's range is lost. */
+  /** True if a reply does not count because its sender says that the range is lost or in doubt. */
   readonly isLost: boolean;
   /** True if a reply does not count because its sender has given up a damaged record of the key. */
   readonly isDamaged: boolean;

@@ -1,8 +1,7 @@
 /** Builds a coordinator's errors for a get, put or delete that does not meet its quorum. */
 import type { DynamoError } from "../types/errors.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
-import { valuesOf } from "../versions/versions.ts";
-import type { GetCoordinator } from "./get_coordinator.ts";
+import type { GetCoordinator, ReadPurpose } from "./get_coordinator.ts";
 import type { PutCoordinator } from "./put_coordinator.ts";
 
 /**
@@ -44,16 +43,19 @@ function shortfallOf(put: PutCoordinator): { needed: number; got: number; reason
   return { needed: answered + 1, got: answered, reason };
 }
 
+/** Returns the error for a read that cannot rule out values on a missing disk. */
+export function rangeLost(key: string, purpose: ReadPurpose): DynamoError {
+  const what = purpose === "get"
+    ? `No value of '${key}' was found, but`
+    : `Only a delete with a context can remove values of '${key}', because`;
+  const message = `${what} its range is lost or in doubt: a missing disk may have values of it. ` +
+    "`admin status` says what to do";
+  return { code: "range-lost", message, definite: true };
+}
+
 export function readFailure(get: GetCoordinator): DynamoError {
   const { key, inconclusive, responses, options: { r, pr } } = get;
-  if (inconclusive.isLost) {
-    const what = valuesOf(get.merged).length === 0
-      ? `No value of '${key}' was found, but`
-      : `Only a delete with a context can remove values of '${key}', because`;
-    const message = `${what} its range is lost: none of its owners has a disk that was ever ` +
-      "complete. `admin status` says what to do";
-    return { code: "range-lost", message, definite: true };
-  }
+  if (inconclusive.isLost) return rangeLost(key, get.purpose);
   if (inconclusive.isDamaged) {
     const message = `The record of '${key}' was damaged, and no owner had a readable copy. ` +
       "Put the key, delete it, or import it from an export";

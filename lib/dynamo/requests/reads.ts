@@ -12,7 +12,7 @@ import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { Caveat, StoredRecord } from "../types/records.ts";
 import { contextOf, type Siblings, valuesOf } from "../versions/versions.ts";
-import { isFullOwner, mayAnswerAlone, whyNoBlindDelete } from "./disk_limits.ts";
+import { isFullOwner, isInDoubt, mayAnswerAlone, whyNoBlindDelete } from "./disk_limits.ts";
 import { GetCoordinator, type ReadPurpose } from "./get_coordinator.ts";
 import { readFailure, reasonOf } from "./quorum_failures.ts";
 import { ReadRepairs } from "./read_repairs.ts";
@@ -146,7 +146,8 @@ export class Reads {
     siblings: Siblings,
     caveat: Caveat | undefined,
   ): void {
-    get.addReply(from, siblings, this.node.out.now, caveat);
+    const { node } = this;
+    get.addReply(from, siblings, node.out.now, isInDoubt(node, get.key) ? "lost" : caveat);
     if (isFullOwner(get, from, caveat)) this.replace(conversation, get, from);
   }
 

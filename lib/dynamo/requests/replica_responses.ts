@@ -100,8 +100,8 @@ export class ReplicaResponses {
     if (response.primary) this.answeredPrimaries++;
     else if (siblings?.length === 0) this.emptyStandIns++;
     // Ignore a stand-in's warning that it may be missing the key: it is not expected to have it.
-    // But keep it if the stand-in is an owner after all: it has a slot among the owners, or it says
-    // `lost`, which only an owner says. An outdated ring can make an owner a stand-in.
+    // But keep it if the stand-in is an owner after all: it has a slot among the owners, as an outdated
+    // ring can make an owner a stand-in. The warning `lost` is about the range, and is always kept.
     if (caveat === "lost" || (caveat !== undefined && response.slot !== null)) {
       (this.caveats ??= []).push({ node, primary: response.primary, caveat });
     }

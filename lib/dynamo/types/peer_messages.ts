@@ -333,7 +333,7 @@ export type PeerReply =
     readonly siblings: Siblings;
     /**
      * The reason why the key may have values that `siblings` lacks, so that an empty list does not
-     * prove the key absent. Despite its name, the field has nothing to do with ranges in doubt.
+     * prove the key absent.
      */
     readonly doubt?: Caveat;
   }

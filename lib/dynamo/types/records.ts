@@ -33,7 +33,8 @@ export interface StoredRecord {
  * The reason why a key may have values that a node's answer lacks, so that an empty answer does not
  * prove that the key is absent.
  *
- * - `lost`: the node owns the key, but its disk is not known to have received the whole range.
+ * - `lost`: the node owns the key, but its disk is not known to have received the whole range. Or
+ *   the node knows that the range is in doubt.
  * - `damaged`: the key's record was given up as damaged, here or where the range was copied from.
  * - `full`: the node has no record, and its disk refuses new keys, so it may have refused this key.
  */

@@ -45,7 +45,7 @@ export interface KeyRequest {
   readonly contentType: string;
   /** True for a put that reads the key first, and replaces what it finds: see `replace.ts`. */
   readonly replace: boolean;
-  /** Set for the put that follows such a read, if the read found no value in a lost range. */
+  /** Set for the put that follows such a read, if the read failed with `range-lost`. */
   readonly rangeLost?: true;
 }
 

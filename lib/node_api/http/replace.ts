@@ -18,7 +18,7 @@ const NOT_WRITTEN = "Nothing was written, because the read for replace";
  * Returns the plain put that follows the get, which has taken `tookMs` of `timeoutMs`. Returns the
  * error answer instead if nothing may be written.
  *
- * A get that finds no value in a lost range counts as absent, so that such keys can be written.
+ * A get that fails with `range-lost` counts as absent, so that such keys can be written.
  */
 export function putAfter<Put extends KeyRequest>(
   asked: Put,

@@ -13,8 +13,6 @@
  *
  * In a range in doubt no quorum is enough, so a node that knows of the doubt must refuse the delete.
  */
-import { isWithin } from "../../dynamo/ring/ownership.ts";
-import { positionOf } from "../../dynamo/ring/position.ts";
 import { type Operation, precedes } from "../workload/history.ts";
 import {
   type Checker,
@@ -24,6 +22,7 @@ import {
   labelOf,
   ownersCount,
 } from "./checker.ts";
+import { successesInDoubt } from "./honest_absence.ts";
 
 export const blindDeletes: Checker = {
   name: "blind-deletes",
@@ -60,25 +59,15 @@ export const blindDeletes: Checker = {
   },
 };
 
-/**
- * Finds deletes without a context that succeeded although the node knew its range to be in doubt.
- */
-function deletesInDoubt({ history, news, record }: Evidence): Finding[] {
-  // Every doubt stays open at least until an operator accepts a loss, or an older disk comes back.
-  const openUntil = Math.min(...record.acceptances, ...news.rollbacks.map(({ at }) => at));
-  return [...record.doubts.values()].flatMap(({ node, at, ranges }) => {
-    const knownUntil = Math.min(openUntil, news.nextTimeOf("swap", node, at));
-    return history.operations.filter((each) =>
-      each.kind === "delete" && each.blind && each.outcome === "ok" &&
-      each.node === node && each.startedAt > at && each.endedAt < knownUntil &&
-      ranges.some(({ start, end }) => isWithin(positionOf(each.key), start, end))
-    ).map((deletion) => ({
-      message: `${labelOf(deletion)} succeeded, although ${node} knew that its range was in doubt`,
-      key: deletion.key,
-      operations: [deletion.id],
-      rule: "doubt",
-    }));
-  });
+/** Finds deletes without a context that succeeded although the node knew of a doubt. */
+function deletesInDoubt(evidence: Evidence): Finding[] {
+  return successesInDoubt(evidence).filter(({ blind }) => blind).map((deletion) => ({
+    message: `${labelOf(deletion)} succeeded, although ${deletion.node} knew that its range was ` +
+      "in doubt",
+    key: deletion.key,
+    operations: [deletion.id],
+    rule: "doubt",
+  }));
 }
 
 /**

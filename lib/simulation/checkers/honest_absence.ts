@@ -5,6 +5,7 @@
  * - "Absent" needs R answers besides those of owners that are full or whose record was damaged.
  * - Unless the key was deleted, one of those R answers is from an owner.
  * - In a lost range, no key is called absent, and no strict delete without a context succeeds.
+ * - A node that knows a range to be in doubt calls none of its keys absent.
  *
  * The checker compares the nodes that answered each get with the log of copies (`copies.ts`). For
  * example, n1 and n2 have a write, and n2 is wiped. A get that counts n2 before n2 has the write
@@ -13,6 +14,7 @@
  * The "absent" of a stand-in passes, and so does that of an owner that merely lags. Neither can
  * know that it lacks something.
  */
+import { isWithin } from "../../dynamo/ring/ownership.ts";
 import { positionOf } from "../../dynamo/ring/position.ts";
 import { FAULTS } from "../../faults/fault_table.ts";
 import { endOf } from "../../faults/faults.ts";
@@ -35,9 +37,39 @@ export const honestAbsence: Checker = {
       const message = `${labelOf(read)} ${problem.message}`;
       return [{ ...problem, message, key: read.key, operations: [read.id] }];
     });
-    return { examined: reads.length, findings: [...findings, ...blindInLostRanges(evidence)] };
+    findings.push(...absentInDoubt(evidence), ...blindInLostRanges(evidence));
+    return { examined: reads.length, findings };
   },
 };
+
+function absentInDoubt(evidence: Evidence): Finding[] {
+  return successesInDoubt(evidence)
+    .filter(({ kind, returned, foreign }) =>
+      kind === "get" && returned.length + foreign.length === 0
+    )
+    .map((read) => ({
+      message: `${
+        labelOf(read)
+      } was absent, although ${read.node} knew that its range was in doubt`,
+      key: read.key,
+      operations: [read.id],
+      rule: "doubt",
+    }));
+}
+
+/** Returns the operations that succeeded at a node which knew their key's range to be in doubt. */
+export function successesInDoubt({ history, news, record }: Evidence): Operation[] {
+  // Every doubt stays open at least until an operator accepts a loss, or an older disk comes back.
+  const openUntil = Math.min(...record.acceptances, ...news.rollbacks.map(({ at }) => at));
+  return [...record.doubts.values()].flatMap(({ node, at, ranges }) => {
+    const knownUntil = Math.min(openUntil, news.nextTimeOf("swap", node, at));
+    return history.operations.filter((each) =>
+      each.outcome === "ok" && each.node === node && each.startedAt > at &&
+      each.endedAt < knownUntil &&
+      ranges.some(({ start, end }) => isWithin(positionOf(each.key), start, end))
+    );
+  });
+}
 
 /**
  * True if an owner of the key is among the nodes. A node that owned the key at any time of the run

@@ -31,8 +31,8 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     name: "empty-disks-agree",
     about: "a disk is complete once it has copied from the other owners, even from empty ones",
     story: "Three nodes start before their volumes are mounted. They refill each other with " +
-      "nothing, and call every key that only they own absent.",
-    caughtBy: "honest-absence",
+      "nothing, and the ranges that only they own do not count as lost.",
+    caughtBy: "honest-health",
     seeds: 40,
     limits: { style: "aimed", kinds: ["unmount", "wipe"] },
     createHook: () =>
@@ -88,6 +88,27 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     createHook: () =>
       alterReplica(({ node: { recovery: { doubts } } }) => {
         doubts.raiseWithoutRanges = () => false;
+      }),
+  },
+  {
+    name: "doubt-means-absent",
+    about: "a get that finds no value in a range in doubt calls the key absent",
+    story: "Two disks are replaced at once. The third owner has missed some writes, and their " +
+      "keys answer 404, so the application creates them anew.",
+    caughtBy: "honest-absence",
+    seeds: 1,
+    scenario: (seed) =>
+      parseScenario({
+        seed,
+        nodes: 3,
+        config: { partitions: 8, gossipIntervalMs: 200 },
+        durationMs: 5_000,
+        workload: { acts: { get: 1, put: 1 }, keys: 1_000, think: "50" },
+        faults: ["n1", "n2"].map((node) => ({ kind: "wipe", atMs: 1_000, node, downMs: 100 })),
+      }),
+    createHook: () =>
+      alterReplica(({ node: { recovery: { doubts } } }) => {
+        doubts.covers = () => false;
       }),
   },
   {

@@ -30,6 +30,7 @@ const LIKELY_SEEDS: Readonly<Record<string, number>> = {
   "delete-reads-one": 39,
   "budget-starves-quorum": 58,
   "doubt-forgotten": 40,
+  "empty-disks-agree": 2,
   "copy-goes-with-hint": 27,
   "listing-without-tombstones": 239,
   "listing-past-short-answer": 61,

@@ -13,7 +13,7 @@ import type { ValueNames } from "./value_names.ts";
 import type { Caveat } from "../../dynamo/types/records.ts";
 
 const CAVEATS: Readonly<Record<Caveat, string>> = {
-  lost: "its range is lost",
+  lost: "its range is lost or in doubt",
   damaged: "it was damaged",
   full: "I have no room for new keys",
 };

@@ -122,7 +122,7 @@ export class RequestWords {
     if (reason === "range-lost") {
       const text = kind === "delete"
         ? "Disks of this range are missing, so no owner can say what there is to delete."
-        : "No owner has the earlier data of this range, so none can say that the key is absent.";
+        : "Disks of this range are missing, so no owner can say that the key is absent.";
       return [{ text, at }];
     }
     if (isOfStandIns) {
