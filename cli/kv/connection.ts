@@ -46,10 +46,11 @@ export class Connection {
   /**
    * Reads a key, and deletes the versions that it has found. A delete without a context is not
    * used: if it arrived late, it would erase a value that was written after this command had ended.
+   * The read is strict, so it needs R owners, like the read of such a delete.
    */
   async delete(key: string): Promise<WriteResult> {
     const { client, quorums } = this;
-    const read = await client.get(key, quorums);
+    const read = await client.get(key, { ...quorums, sloppy: false });
     if (read.outcome !== "ok") return read;
     const { context, node } = read;
     if (context === null) return { outcome: "ok", found: false };

@@ -165,19 +165,20 @@ export class ScenarioClients {
   ): Promise<Pick<Operation, "outcome" | "node"> & { readonly seen: SeenContext | null }> {
     const { scenario, sender, nowUs } = this.options;
     const { act, key, node, options: given, atUs, waitMs, repeats } = planned;
+    const blind = kind === "delete" && context === undefined;
     const operation = this.history.begin({
       client,
       act,
       kind,
       key,
       node,
-      options: resolveOptions(given, scenario.config),
+      options: resolveOptions(given, scenario.config, blind),
       startedAt: nowUs(),
       bytes: bytesOf(planned),
       repeats,
       parents: context?.sources ?? [],
       contextFrom: context?.from ?? 0,
-      blind: kind === "delete" && context === undefined,
+      blind,
       healing: false,
     });
     const patienceMs = operation.options.timeoutMs + scenario.workload.graceMs;

@@ -193,10 +193,10 @@ export class DynamoClient<Given extends "resolve" = never> {
   }
 
   /**
-   * Deletes a key. Without a context, the node first reads the key with quorum R, and deletes the
-   * versions that it finds. With sloppy quorums, a partition can hide a value from that read, and
-   * the value reappears once the partition heals. In a range that is lost or in doubt, a delete
-   * without a context fails with the code `range-lost`.
+   * Deletes a key. Without a context, the node first reads the key from R owners, unless `pr` is
+   * given, and deletes the versions that it finds. That read can miss a value that stand-ins hold,
+   * which then reappears. In a range that is lost or in doubt, a delete without a context fails with
+   * the code `range-lost`.
    */
   async delete(key: string, options: DeleteOptions = {}): Promise<DeleteResult> {
     return await this.write("DELETE", key, null, options, this.begin(options));

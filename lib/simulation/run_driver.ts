@@ -276,6 +276,7 @@ export class RunDriver implements Driver {
     then: PlannedOperation | null,
   ): void {
     const { act, key, page, node, options, item, removes, merge, waitMs, repeats } = planned;
+    const blind = kind === "delete" && known === undefined;
     const start: OperationStart = {
       client,
       act,
@@ -283,7 +284,7 @@ export class RunDriver implements Driver {
       key,
       page,
       node,
-      options: resolveOptions(options, this.scenario.config),
+      options: resolveOptions(options, this.scenario.config, blind),
       startedAt: world.now,
       item,
       removes,
@@ -292,7 +293,7 @@ export class RunDriver implements Driver {
       repeats,
       parents: known?.sources ?? NO_PARENTS,
       contextFrom: known?.from ?? 0,
-      blind: kind === "delete" && known === undefined,
+      blind,
       healing: client === HEALER,
     };
     // Requests of a user's program are traced, so that answers list each replica's reply, as real

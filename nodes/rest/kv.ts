@@ -132,7 +132,7 @@ export function kvRoutes({ config }: NodeService, kv: KvHandlers): RouteTable {
       access: "clients",
       summary: "Delete a value",
       description:
-        "Deletes what the context covers, or without a context what the coordinator reads with R. " +
+        "Deletes what the context covers, or without a context what it reads from R owners. " +
         "With sloppy quorums, a partition can hide a value from that read, and the value is back " +
         "once it heals. Send a context, or put and delete with strict quorums and R + W > N. " +
         `Refused, because a node does not implement them: ${namesOf(REFUSED_HEADERS.delete)}.`,

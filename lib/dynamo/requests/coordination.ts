@@ -7,7 +7,7 @@ import type { NodeContext } from "../node_context.ts";
 import type { ClientRequest } from "../types/client_messages.ts";
 import { FailedDisk } from "./failed_disk.ts";
 import { ReadFanout } from "./read_fanout.ts";
-import { resolveOptions } from "./request_options.ts";
+import { isBlindDelete, resolveOptions } from "./request_options.ts";
 import { Writes } from "./writes.ts";
 
 export class Coordination {
@@ -22,10 +22,11 @@ export class Coordination {
   }
 
   start(request: ClientRequest, origin: Origin): void {
-    const options = resolveOptions(request, this.node.config);
+    const isBlind = isBlindDelete(request);
+    const options = resolveOptions(request, this.node.config, isBlind);
     if (request.method === "get") {
       this.reads.coordinate(request, "get", options, origin);
-    } else if (request.method === "delete" && request.context === null) {
+    } else if (isBlind) {
       this.reads.coordinate(request, "delete", options, origin);
     } else {
       this.writes.start(request, request.context, options, this.node.out.now, origin);

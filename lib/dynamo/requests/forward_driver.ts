@@ -13,7 +13,7 @@ import type { Coordination } from "./coordination.ts";
 import { isInDoubt, whyNoBlindDelete } from "./disk_limits.ts";
 import { formatRequestId, ForwardCore, rankCoordinators } from "./forward_core.ts";
 import { rangeLost } from "./quorum_failures.ts";
-import { resolveOptions, validateRequest } from "./request_options.ts";
+import { isBlindDelete, resolveOptions, validateRequest } from "./request_options.ts";
 
 /**
  * How long a forwarded write is remembered, in multiples of its timeout: once for the sender's
@@ -40,7 +40,8 @@ export class ForwardDriver {
       this.node.conversations,
       this.node.random,
     );
-    const { timeoutMs, sloppy } = resolveOptions(request, this.node.config);
+    const isBlind = isBlindDelete(request);
+    const { timeoutMs, sloppy, pr } = resolveOptions(request, this.node.config, isBlind);
     const candidates = ranked.every((node) => this.isWell(node))
       ? ranked
       : this.candidatesAmong(ranked, sloppy);
@@ -50,9 +51,10 @@ export class ForwardDriver {
     const { dataId, bootNumber } = this.node.boot;
     const start = this.node.incarnation * BOOT_NUMBERS + bootNumber;
     const requestId = formatRequestId(`${this.node.self}.${dataId}`, start, this.sent);
-    const forward = new ForwardCore(id, request, candidates, requestId, timeoutMs, startedAt);
+    // A coordinator of 0.7.0 would not raise a delete's PR by itself.
+    const sent = isBlind ? { ...request, pr } : request;
+    const forward = new ForwardCore(id, sent, candidates, requestId, timeoutMs, startedAt);
     const conversation = this.node.conversations.add(forward, origin);
-    const isBlind = request.method === "delete" && request.context === null;
     const error = isBlind ? whyNoBlindDelete(this.node, request.key) : null;
     if (error !== null) return this.end(conversation, forward, { status: "error", error });
     this.tryNext(conversation, forward);

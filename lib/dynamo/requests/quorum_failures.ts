@@ -10,6 +10,7 @@ import type { PutCoordinator } from "./put_coordinator.ts";
  */
 const RECOVERIES_TOLD = 3;
 const REASON_MAX = 300;
+const BLIND_DELETE_RULE = "A delete without a context needs R owners, unless it gives pr";
 
 /**
  * Returns the error for a write with too few acknowledgements. The error is never `definite`,
@@ -70,9 +71,10 @@ export function readFailure(get: GetCoordinator): DynamoError {
     : pr === 0
     ? `No primary of '${key}' replied, and only a primary can say that it is absent`
     : `${tooFew(got, needed, "reply", `PR=${pr}`, "from primaries")} for '${key}'`;
+  const rule = get.purpose === "delete" && !lacksR && pr >= r ? [BLIND_DELETE_RULE] : [];
   return {
     code: "quorum-not-met",
-    message: [message, ...whyUncounted(get)].join(". "),
+    message: [message, ...whyUncounted(get), ...rule].join(". "),
     definite: true,
     needed,
     got,

@@ -16,11 +16,25 @@ import { base64Bytes } from "../versions/value_bytes.ts";
 
 export type ResolvedOptions = Required<RequestOptions>;
 
-export function resolveOptions(given: RequestOptions, config: ClusterConfig): ResolvedOptions {
+/** True for a delete without a context, which reads the key and removes the versions it finds. */
+export function isBlindDelete(request: ClientRequest): boolean {
+  return request.method === "delete" && request.context === null;
+}
+
+/**
+ * Returns a request's options. The read of a delete without a context (`isBlind`) needs R owners by
+ * default: an owner that lags and an empty stand-in would make the delete succeed and remove nothing.
+ */
+export function resolveOptions(
+  given: RequestOptions,
+  config: ClusterConfig,
+  isBlind = false,
+): ResolvedOptions {
+  const r = given.r ?? config.r;
   return {
-    r: given.r ?? config.r,
+    r,
     w: given.w ?? config.w,
-    pr: given.pr ?? config.pr,
+    pr: given.pr ?? (isBlind ? Math.max(r, config.pr) : config.pr),
     pw: given.pw ?? config.pw,
     sloppy: given.sloppy ?? config.sloppy,
     timeoutMs: given.timeoutMs ?? config.timeoutMs,

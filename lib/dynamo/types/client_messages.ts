@@ -39,7 +39,7 @@ export interface PutRequest extends RequestOptions {
 export interface DeleteRequest extends RequestOptions {
   readonly method: "delete";
   readonly key: string;
-  /** The versions to delete. If null, the coordinator deletes what it reads from R replicas. */
+  /** The versions to delete. If null, the coordinator deletes what it reads from R owners. */
   readonly context: CausalContext | null;
   readonly fastest?: NodeId;
 }

@@ -1,7 +1,8 @@
 /**
- * Checker: a delete without a context removes all that its coordinator reads with R. If all quorums
- * are strict and overlap, that includes every write acknowledged before the delete began. So no
- * read that begins after the delete was acknowledged returns such a write.
+ * Checker: a delete without a context removes all that its coordinator reads from R owners. If the
+ * quorums overlap among the owners, that includes every write acknowledged before the delete began.
+ * So no read that begins after the delete was acknowledged returns such a write. Only the owners in
+ * a quorum count, so this also holds for sloppy requests.
  *
  * The evidence is the clients' history. For example, with N = 3 and R = W = 2:
  *
@@ -26,29 +27,28 @@ import { successesInDoubt } from "./honest_absence.ts";
 
 export const blindDeletes: Checker = {
   name: "blind-deletes",
-  about:
-    "with strict quorums, a delete without a context removes all writes acknowledged before it",
+  about: "a delete without a context removes the writes that owners acknowledged before it",
   asserted: isExact,
   check(evidence) {
     const findings = deletesInDoubt(evidence);
     const deletes = Map.groupBy(
       evidence.history.operations.filter((each) =>
-        each.kind === "delete" && each.blind && each.outcome === "ok" && !each.options.sloppy
+        each.kind === "delete" && each.blind && each.outcome === "ok"
       ),
       (each) => each.key,
     );
     let examined = 0;
     if (deletes.size === 0) return { examined, findings };
     for (const read of evidence.history.operations) {
-      const { kind, key, outcome, options } = read;
-      if (kind !== "get" || outcome !== "ok" || options.sloppy) continue;
-      const before = (deletes.get(key) ?? []).filter((each) => mustOverlap(each, read, evidence));
+      const { kind, key, outcome } = read;
+      if (kind !== "get" || outcome !== "ok") continue;
+      const before = (deletes.get(key) ?? []).filter((each) => meetAtOwner(each, read, evidence));
       if (before.length === 0) continue;
       examined++;
       for (const id of read.returned) {
         const put = evidence.history.get(id);
-        if (put.outcome !== "ok" || put.options.sloppy) continue;
-        for (const deletion of before.filter((each) => mustOverlap(put, each, evidence))) {
+        if (put.outcome !== "ok") continue;
+        for (const deletion of before.filter((each) => meetAtOwner(put, each, evidence))) {
           const message = `${labelOf(read)} returned write #${id}, although ${labelOf(deletion)}` +
             ", which began after the write was acknowledged, ended before the read began";
           findings.push({ message, key, operations: [read.id, id, deletion.id] });
@@ -59,6 +59,17 @@ export const blindDeletes: Checker = {
   },
 };
 
+/**
+ * True if the write had ended when the read began, and some owner must be in both quorums. A sloppy
+ * read with R = 1 is not judged, because a disk that no peer has confirmed may answer it.
+ */
+function meetAtOwner(write: Operation, read: Operation, evidence: Evidence): boolean {
+  const { r, pr, sloppy } = read.options;
+  const written = Math.max(write.options.pw, write.options.w - write.hints.length);
+  const asked = !sloppy ? r : r > 1 ? pr : 0;
+  return precedes(write, read) && written + asked > ownersCount(evidence);
+}
+
 /** Finds deletes without a context that succeeded although the node knew of a doubt. */
 function deletesInDoubt(evidence: Evidence): Finding[] {
   return successesInDoubt(evidence).filter(({ blind }) => blind).map((deletion) => ({
@@ -68,12 +79,4 @@ function deletesInDoubt(evidence: Evidence): Finding[] {
     operations: [deletion.id],
     rule: "doubt",
   }));
-}
-
-/**
- * True if the write had ended when the read began, and their quorums overlap. `read` may be a
- * delete without a context, which reads first.
- */
-export function mustOverlap(write: Operation, read: Operation, evidence: Evidence): boolean {
-  return precedes(write, read) && write.options.w + read.options.r > ownersCount(evidence);
 }

@@ -67,8 +67,8 @@ export const deletedStaysDeleted: Checker = {
     }
     if (undone.size === 0) return { examined, findings };
     const note = `${plural(undone.size, "acknowledged delete")} without a context missed an ` +
-      "earlier value, which is still there: that is allowed unless put and delete are strict, " +
-      "with R + W > N (hole 1 in docs/guarantees.md)";
+      "earlier value, which is still there: that is allowed unless their quorums share an " +
+      "owner (hole 1 in docs/guarantees.md)";
     return { examined, findings, note };
   },
 };

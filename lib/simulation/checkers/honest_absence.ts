@@ -31,7 +31,7 @@ export const honestAbsence: Checker = {
   check(evidence) {
     const reads = evidence.history.operations
       .filter(({ kind, outcome }) => kind === "get" && outcome === "ok");
-    const findings = reads.flatMap((read) => {
+    const findings = reads.flatMap((read): Finding[] => {
       const problem = unjustifiedAnswer(read, evidence);
       if (problem === null) return [];
       const message = `${labelOf(read)} ${problem.message}`;

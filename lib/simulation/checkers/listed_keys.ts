@@ -13,9 +13,15 @@ import { positionOf } from "../../dynamo/ring/position.ts";
 import { isBelow, ZERO } from "../../dynamo/ring/span.ts";
 import type { ListReply } from "../../dynamo/types/listing.ts";
 import { asGetOf, type Operation, precedes } from "../workload/history.ts";
-import { mustOverlap } from "./blind_deletes.ts";
 import type { KeyWrites } from "./causality.ts";
-import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
+import {
+  type Checker,
+  type Evidence,
+  type Finding,
+  isExact,
+  labelOf,
+  ownersCount,
+} from "./checker.ts";
 import { unjustifiedAnswer } from "./honest_absence.ts";
 import { checkReads } from "./quorum_reads.ts";
 
@@ -92,5 +98,5 @@ function checkNamed(read: Operation, { puts, deletes }: KeyWrites, evidence: Evi
 
 function mustSee(read: Operation, write: Operation, evidence: Evidence): boolean {
   return write.outcome === "ok" && !write.options.sloppy && !read.options.sloppy &&
-    mustOverlap(write, read, evidence);
+    precedes(write, read) && write.options.w + read.options.r > ownersCount(evidence);
 }

@@ -2,7 +2,8 @@
  * Mutants that leave the replica's code alone. They alter what it boots with, the events it
  * receives, the effects it returns, or its disk.
  */
-import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
+import { isBlindDelete } from "../../dynamo/requests/request_options.ts";
+import type { ClientRequest, RequestOptions } from "../../dynamo/types/client_messages.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
 import { type FaultHook, stateless } from "../world/fault_hook.ts";
@@ -111,23 +112,20 @@ export const quorumIgnored = () =>
     },
   });
 
-/**
- * Mutant: a delete without a context reads only one replica, whatever R is, and deletes only the
- * versions found there.
- */
-export const deleteReadsOne = () =>
+/** Mutant: a delete without a context reads with these options, whatever its own are. */
+export const deleteReadsWith = (options: RequestOptions) => () =>
   stateless({
     event: (_world, _machine, event) => {
-      const withOne = (request: ClientRequest): ClientRequest =>
-        request.method === "delete" && request.context === null ? { ...request, r: 1 } : request;
+      const altered = (request: ClientRequest): ClientRequest =>
+        isBlindDelete(request) ? { ...request, ...options } : request;
       if (event.kind === "client" && event.request.method !== "list") {
-        return { ...event, request: withOne(event.request) };
+        return { ...event, request: altered(event.request) };
       }
       if (event.kind !== "peer" || event.request.method !== "forward") {
         return event;
       }
       const { request } = event.request;
-      return { ...event, request: { ...event.request, request: withOne(request) } };
+      return { ...event, request: { ...event.request, request: altered(request) } };
     },
   });
 

@@ -10,7 +10,7 @@ import {
 } from "./availability_mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import {
-  deleteReadsOne,
+  deleteReadsWith,
   failureCalledCertain,
   failuresSwallowed,
   fallbacksUnused,
@@ -20,6 +20,7 @@ import {
   requestIdsForgotten,
   timersLost,
 } from "./node_mutants.ts";
+import { deletesBehindACut } from "./scenarios.ts";
 
 export const REQUEST_MUTANTS: readonly Mutant[] = [
   {
@@ -81,7 +82,17 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
       "store with siblings has no such order, so a delete removes only what it has read",
     caughtBy: "blind-deletes",
     seeds: 400,
-    createHook: deleteReadsOne,
+    createHook: deleteReadsWith({ r: 1, pr: 0 }),
+  },
+  {
+    name: "delete-reads-stand-ins",
+    about: "a delete without a context counts stand-ins towards R",
+    story: "An owner that was cut off from a put, and an empty stand-in, find nothing to delete. " +
+      "The client is told that the key is deleted, and the value stays",
+    caughtBy: "blind-deletes",
+    seeds: 1,
+    scenario: deletesBehindACut,
+    createHook: deleteReadsWith({ pr: 0 }),
   },
   {
     name: "patience-endless",

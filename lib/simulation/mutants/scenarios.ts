@@ -68,6 +68,29 @@ export function replacedDiskFirst(seed: number): Scenario {
   ], "n2");
 }
 
+/**
+ * Returns a scenario with sloppy quorums, in which n4 and n5 are cut off. Every key is put at n1 and
+ * then deleted at n4, without a context. After the cut, every key is read from all its owners.
+ */
+export function deletesBehindACut(seed: number): Scenario {
+  const each = (act: string, atMs: number, node: string, options = {}) =>
+    KEYS.map((key, i) => ({ atUs: at(atMs + 5 * i), client: 0, act, key, node, options }));
+  const operations = [
+    ...each("put", 500, "n1"),
+    ...each("delete-blind", 1_500, "n4"),
+    ...each("get", 5_000, "n1", { r: 3, sloppy: false }),
+  ];
+  const groups = [["n1", "n2", "n3"], ["n4", "n5"]];
+  return parseScenario({
+    name: "deletes behind a cut",
+    nodes: 5,
+    seed,
+    config: { sloppy: true, hintedHandoff: true, gossipIntervalMs: 200 },
+    workload: { kind: "script", clients: 1, operations },
+    faults: [{ kind: "partition", atMs: 0, forMs: 3_000, groups, how: "refuse" }],
+  });
+}
+
 /** Returns a scenario in which n2's records become unreadable, and n3 never received them. */
 export function damagedDisk(seed: number): Scenario {
   return missedByOne("records become unreadable", seed, [
