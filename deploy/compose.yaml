@@ -1,4 +1,5 @@
 # Three nodes on one machine, at 127.0.0.1:9101 to 9103. Build the image first: see Dockerfile.
+# New nodes wait, and are not healthy, until you run `dynamo admin init`: see docs/operations.md.
 name: dynamo
 
 x-node: &node
@@ -6,9 +7,6 @@ x-node: &node
   pull_policy: never
   environment:
     DYNAMO_PEERS: n1=http://n1:9101,n2=http://n2:9101,n3=http://n3:9101
-    # Once the cluster stands, enter its id from `dynamo admin status`, between the quotes. Nodes on
-    # empty volumes then cannot found a second cluster.
-    DYNAMO_CLUSTER_ID: ""
     DYNAMO_SECRET: ${DYNAMO_SECRET:?set it to the secret of the cluster}
     DYNAMO_KV_TOKEN: ${DYNAMO_KV_TOKEN:?set it to the token of the clients}
   read_only: true

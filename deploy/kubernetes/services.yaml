@@ -5,8 +5,8 @@ metadata:
   name: dynamo-peers
 spec:
   clusterIP: None
-  # Names must resolve before the pods are ready, because a founder becomes ready only after it has
-  # reached the others.
+  # Names must resolve before the pods are ready, because a node becomes ready only after it has
+  # reached its peers.
   publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: dynamo

@@ -9,7 +9,8 @@ spec:
   # -1, so that a plain `kubectl apply` cannot shrink a cluster that has grown.
   replicas: -1
   serviceName: dynamo-peers
-  # The founders wait for each other, so they must start together.
+  # The founders are not ready until `dynamo admin init` has reached all of them, so no pod may wait
+  # for another.
   podManagementPolicy: Parallel
   # A change of this file restarts no pod: run roll.sh after it. With Parallel, Kubernetes' own
   # rolling update would stop a second pod while one is down.
@@ -61,9 +62,8 @@ spec:
               value: "dynamo-0=http://dynamo-0.dynamo-peers.$(NAMESPACE).svc:9101,\
                 dynamo-1=http://dynamo-1.dynamo-peers.$(NAMESPACE).svc:9101,\
                 dynamo-2=http://dynamo-2.dynamo-peers.$(NAMESPACE).svc:9101"
-            # Once the cluster stands, store its id from `dynamo admin status`. Pods on empty volumes
-            # then cannot found a second cluster.
-            #   kubectl create configmap dynamo --from-literal=cluster-id=ID
+            # If this optional ConfigMap exists, a node refuses the volume of another cluster, and
+            # `admin init` creates no new one.
             - name: DYNAMO_CLUSTER_ID
               valueFrom: { configMapKeyRef: { name: dynamo, key: cluster-id, optional: true } }
             - { name: DYNAMO_SECRET_FILE, value: /etc/dynamo/secret }

@@ -29,6 +29,13 @@ interface PodVariable {
 export const deployFile = (name: string): string =>
   Deno.readTextFileSync(join(PROJECT, "deploy", name));
 
+/** Returns the words of the guide's `admin init` whose line begins with `start`, from `dynamo` on. */
+export function guidesInit(start: string): string[] {
+  const lines = Deno.readTextFileSync(join(PROJECT, "docs/operations.md")).split("\n");
+  const line = lines.find((each) => each.startsWith(start) && each.includes("admin init"));
+  return /dynamo admin init.*/.exec(line ?? "")?.[0].split(" ") ?? assert.fail(start);
+}
+
 /** Returns `text` with `right` replaced by `wrong`. Fails if `text` does not contain `right`. */
 export function broken(text: string, right: string, wrong: string): string {
   assert.ok(text.includes(right), `there is no '${right}' to break`);

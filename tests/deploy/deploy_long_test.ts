@@ -1,33 +1,34 @@
 /** Tests that the command lines and variables in `deploy/` start a working cluster. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { composeLaunches, podLaunch, statefulSet, unitLaunch, verdictOf } from "./deploy_files.ts";
+import { composeLaunches, guidesInit, podLaunch, statefulSet, unitLaunch } from "./deploy_files.ts";
 import { Machines, SECRET, setUp, TOKEN } from "./machines.ts";
 import { fingerprintOf, outputOf } from "../package/installed_package.ts";
 import { withDirectory } from "../support/live_cluster.ts";
-import { PROJECT } from "../support/sources.ts";
 import { until } from "../support/until.ts";
 
-const GUIDE = Deno.readTextFileSync(join(PROJECT, "docs/operations.md"));
+const WAITING = "Only for a new cluster";
 
 async function runCompose(root: string): Promise<void> {
   const launches = composeLaunches({ DYNAMO_SECRET: SECRET, DYNAMO_KV_TOKEN: TOKEN });
   await using machines = new Machines(root, launches);
   const [program = "", ...args] = launches[0]?.healthcheck ?? [];
   const check = () => outputOf(root, program, ...args.map((word) => machines.mapped(0, word)));
-  machines.start(0);
-  await machines.untilOk(0, "/health");
+  for (const node of [0, 1, 2]) machines.start(node);
+  await machines.untilLogged(0, WAITING);
   await assert.rejects(check());
-  machines.start(1);
-  machines.start(2);
+  await machines.run(0, guidesInit("docker compose exec n1 "));
   await machines.assertServes();
   await check();
 }
 
 async function runUnit(root: string): Promise<void> {
-  await using machines = new Machines(root, ["n1", "n2", "n3"].map(unitLaunch), "https");
+  const launches = ["n1", "n2", "n3"].map(unitLaunch);
+  // The node.env of 0.7.0 has this variable, without a value until the user enters one.
+  launches[1].env.DYNAMO_CLUSTER_ID = "";
+  await using machines = new Machines(root, launches, "https");
   for (const node of [0, 1, 2]) machines.start(node);
-  await machines.untilOk(0, "/ready");
+  await machines.run(0, guidesInit("dynamo admin init --url https:"));
   machines.signal(0, "SIGHUP");
   await machines.assertServes();
   await machines.stop(0);
@@ -37,23 +38,19 @@ async function runPods(root: string): Promise<void> {
   const [container] = statefulSet().spec.template.spec.containers;
   const launches = [0, 1, 2, 3].map((pod) => podLaunch(pod));
   await using machines = new Machines(root, launches);
-  // A pod that waits for its peers must not be restarted, and must get no clients.
-  machines.start(1);
+  // A pod that waits for `init` must not be restarted, and must get no clients.
+  for (const pod of [0, 1, 2]) machines.start(pod);
+  await machines.untilLogged(1, WAITING);
   await machines.untilOk(1, container.startupProbe.httpGet.path);
   await machines.untilOk(1, container.livenessProbe.httpGet.path);
   assert.equal((await machines.call(1, container.readinessProbe.httpGet.path))[0], 503);
-  machines.start(0);
-  machines.start(2);
+  const init = [...guidesInit("kubectl exec dynamo-0 "), "--json"];
+  const { clusterId } = JSON.parse(await machines.run(0, init));
   await machines.assertServes();
 
-  // From here on, the pods start with the ConfigMap that the guide creates.
-  const status = ["dynamo", "admin", "status", "--json", "--url", "http://127.0.0.1:9101"];
-  const { output } = await verdictOf("env", machines.asOn(0, status));
-  const { clusterId } = JSON.parse(output);
-  const [, name, key] = /create configmap (\S+) --from-literal=(\S+)=ID/.exec(GUIDE);
-  for (const pod of launches.keys()) {
-    launches[pod] = podLaunch(pod, { [`${name}/${key}`]: clusterId });
-  }
+  // From here on, two pods start with the optional ConfigMap, which 0.7.0's guide has created.
+  for (const pod of [2, 3]) launches[pod] = podLaunch(pod, { "dynamo/cluster-id": clusterId });
+  assert.equal(launches[2].env.DYNAMO_CLUSTER_ID, clusterId);
 
   machines.start(3);
   await machines.untilOk(3, container.readinessProbe.httpGet.path);
@@ -80,14 +77,16 @@ async function runPods(root: string): Promise<void> {
   );
   assert.equal((await machines.call(3, probe))[0], 200);
   await machines.stop(3);
-  // A pod whose volume is not mounted waits for that cluster.
-  const volume = machines.mapped(1, "/data");
-  await Deno.rename(volume, `${volume}.unmounted`);
-  machines.start(1);
-  await machines.untilLogged(1, `member of the cluster with the id '${clusterId}'`);
-  await machines.stop(1);
-  await Deno.remove(volume, { recursive: true });
-  await Deno.rename(`${volume}.unmounted`, volume);
+  // A pod whose volume is not mounted waits, with or without the ConfigMap.
+  for (const [pod, logged] of [[1, WAITING], [2, `the cluster with the id '${clusterId}'`]]) {
+    const volume = machines.mapped(pod, "/data");
+    await Deno.rename(volume, `${volume}.unmounted`);
+    machines.start(pod);
+    await machines.untilLogged(pod, logged);
+    await machines.stop(pod);
+    await Deno.remove(volume, { recursive: true });
+    await Deno.rename(`${volume}.unmounted`, volume);
+  }
   machines.start(0);
   await machines.untilOk(0, container.livenessProbe.httpGet.path);
   assert.equal((await machines.call(0, probe))[0], 503);

@@ -110,6 +110,9 @@ Deno.test("deploy: a kube-apiserver accepts the manifests, and no broken copy", 
           const { selector } = JSON.parse(await accepts("get", object, "--output=json")).spec;
           assert.deepEqual(selector.matchLabels ?? selector, metadata.labels, object);
         }
+        // `admin init` must reach pods that are not ready.
+        const peers = JSON.parse(await accepts("get", "service/dynamo-peers", "--output=json"));
+        assert.equal(peers.spec.publishNotReadyAddresses, true);
       });
 
       await t.step("the runbook's lines for a restore from snapshots", async () => {

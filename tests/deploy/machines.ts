@@ -70,6 +70,11 @@ export class Machines implements AsyncDisposable {
     this.tasks.set(node, runTask("env", { args, cwd: "/", env: {} }));
   }
 
+  /** Runs a command as on the node's machine, in the directory that holds the credentials. */
+  run(node: number, command: readonly string[]): Promise<string> {
+    return outputOf(this.root, "env", ...this.asOn(node, command));
+  }
+
   /** Signals only the node's top process, as a container engine or systemd would. */
   signal(node: number, signal: Deno.Signal): void {
     Deno.kill(this.tasks.get(node)?.pid ?? assert.fail(), signal);

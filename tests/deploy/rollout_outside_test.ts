@@ -9,7 +9,7 @@ import { VERSION } from "../../nodes/system/version.ts";
 import { withDirectory } from "../support/live_cluster.ts";
 import { runTask, type Task } from "../support/new_machine.ts";
 import { until } from "../support/until.ts";
-import { broken, newStatefulSet, podLaunch, statefulSet } from "./deploy_files.ts";
+import { broken, guidesInit, newStatefulSet, podLaunch, statefulSet } from "./deploy_files.ts";
 import { Kubelet, MISSING_IMAGE } from "./kubelet.ts";
 import { bashWithKubectl, withControlPlane } from "./kubernetes.ts";
 import { Machines, setUp, TOKEN } from "./machines.ts";
@@ -73,6 +73,11 @@ async function upgradesWithPodDown(operator: Operator): Promise<void> {
   );
   await Deno.writeTextFile(join(root, "earlier.yaml"), broken(earlier, `:${VERSION}`, ":0.6.0"));
   await objects.run("apply", "-f", join(root, "earlier.yaml"));
+  await until("three pods run", async () => {
+    return (await objects.pods(NODES)).filter(({ status }) => status.phase === "Running").length ===
+      3;
+  });
+  await machines.run(0, guidesInit("kubectl exec dynamo-0 "));
   await operator.untilReady(3);
   assert.match(await operator.roll(2), /must be OnDelete: it is RollingUpdate/);
   assert.equal((await machines.call(0, "/kv/greeting", { method: "PUT", body: "hello" }))[0], 200);
