@@ -7,8 +7,20 @@
  * with a wrong date is old enough. So no node needs to know whose clock is wrong.
  */
 import type { MembershipDocument } from "../membership/membership_state.ts";
-import type { NodeContext } from "../node_context.ts";
+import type { Registry } from "../membership/registry.ts";
+import type { Boot } from "../types/boot.ts";
+import type { ClusterConfig } from "../types/config.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
+import type { Knobs } from "../types/knobs.ts";
+
+interface WatchingNode {
+  readonly boot: Boot;
+  readonly config: ClusterConfig;
+  readonly knobs: Knobs;
+  readonly membership: { isActive(id: NodeId): boolean };
+  readonly out: { readonly now: Micros };
+  readonly registry: Registry;
+}
 
 /** The saved end of the wait may be this much too early, so that not each call causes a save. */
 const UNSAVED_MS_MAX = 60_000;
@@ -19,7 +31,7 @@ export class ClockWatch {
   /** When a clock last differed; null if that is over a grace time ago. */
   private differedAt: Micros | null = null;
 
-  constructor(private readonly node: NodeContext) {
+  constructor(private readonly node: WatchingNode) {
     this.resume();
   }
 
