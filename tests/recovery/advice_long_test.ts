@@ -1,7 +1,7 @@
 /**
  * Tests that following the advice of `admin status` clears each finding and keeps the data. Other
- * findings are in `advice_test.ts` and `backlog_long_test.ts` of `lib/simulation`,
- * `snapshots_test.ts` and `merged_disks_long_test.ts`.
+ * findings are in `advice_test.ts`, `backlog_long_test.ts`, `possible_loss_test.ts` and
+ * `wrong_clock_test.ts` of `lib/simulation`, `snapshots_test.ts` and `merged_disks_long_test.ts`.
  */
 import { deepEqual, doesNotMatch, match } from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
@@ -16,6 +16,7 @@ const IN_SIMULATOR = [
   ...["down", "ranges-lost", "ranges-in-doubt", "recovering", "copying", "cut-off"],
   ...["copies-refused", "too-few-members", "not-ready", "restoring"],
   ...["repair-overdue", "scrub-overdue", "reaping-overdue"],
+  ...["loss-possible", "clock-differs"],
 ];
 const PLAIN = "http://127.0.0.1";
 const followed = new Set([...IN_SIMULATOR, "restore-apart", "restore-name-used", "dot-reused"]);
