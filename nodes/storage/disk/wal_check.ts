@@ -26,6 +26,7 @@ type Pair = readonly [number, number];
 
 interface Frame {
   readonly offset: number;
+  readonly pageNumber: number;
   /**
    * The page's number, and the database's size, which is 0 unless the frame is a commit. Both are
    * in the byte order of the checksum's words.
@@ -80,33 +81,44 @@ function damagedOffset(file: number): number | null {
  */
 function damageInFrames(frames: Iterable<Frame>, starts: Pair[], salt: Pair | null): number | null {
   let badOffset = salt === null ? 0 : null;
-  let isBehindCommit = true;
+  let isBehindCommit: (next: Frame) => boolean = () => true;
   for (const frame of frames) {
     const sums = starts.map((start) => sum(sum(start, frame.fields), frame.page));
-    const isSound = frame.fields[0] !== 0 && (salt === null || isSame(frame.salt, salt)) &&
+    const isSound = frame.pageNumber !== 0 && (salt === null || isSame(frame.salt, salt)) &&
       sums.some((each) => isSame(each, frame.checksum));
-    if (isSound && isBehindCommit && badOffset !== null) return badOffset;
+    if (isSound && badOffset !== null && isBehindCommit(frame)) return badOffset;
     if (!isSound && badOffset === null) {
       badOffset = frame.offset;
-      isBehindCommit = wasCommit(frame, starts[0] as Pair);
+      const derived = fieldsByChecksum(frame, starts[0] as Pair);
+      isBehindCommit = (next) => wasCommit(frame, derived, next);
       // The damage may be in the stored checksum, so the next frame may continue the computed one.
       starts = [frame.checksum, ...sums];
     } else {
-      isBehindCommit = isSound && frame.fields[1] !== 0;
+      isBehindCommit = () => isSound && frame.fields[1] !== 0;
       starts = [frame.checksum];
     }
   }
   return null;
 }
 
+/** Returns the fields that a frame was written with, provided that its page and checksum are intact. */
+function fieldsByChecksum({ checksum, page }: Frame, start: Pair): Pair {
+  const [a, b] = unsum(checksum, page);
+  return [(a - start[0] - start[1]) | 0, (b - start[1] - a) | 0];
+}
+
 /**
  * True if a bad frame was written as a commit. Its field for the size may be the very part that is
- * wrong, so the fields are also derived from the checksum, which is right if the page is intact.
+ * wrong, so the fields that are derived from its checksum count too.
  */
-function wasCommit({ offset, fields, checksum, page }: Frame, start: Pair): boolean {
-  const [a, b] = unsum(checksum, page);
-  const [pageNumber, size] = [(a - start[0] - start[1]) | 0, (b - start[1] - a) | 0];
-  if (fields[1] === 0) return size !== 0 && pageNumber === fields[0];
+function wasCommit(
+  { offset, pageNumber, fields }: Frame,
+  [first, size]: Pair,
+  next: Frame,
+): boolean {
+  // The checksum is weak, and some flips in the page look like a lost size. But the page numbers of
+  // a transaction ascend.
+  if (fields[1] === 0) return size !== 0 && first === fields[0] && next.pageNumber <= pageNumber;
   // A tear within the frame's header can leave the fields of an old commit before a new checksum.
   const mayBeTorn = offset % SECTOR_BYTES + FRAME_HEADER_BYTES > SECTOR_BYTES;
   return size !== 0 || !mayBeTorn;
@@ -120,7 +132,8 @@ function* framesIn(file: number, pageBytes: number): Generator<Frame> {
   const page = words.subarray(FRAME_HEADER_BYTES / 4);
   for (let offset = HEADER_BYTES; fill(words, file, offset); offset += bytes) {
     const fields: Pair = [words[0] as number, words[1] as number];
-    yield { offset, fields, salt: numbersAt(view, 8), checksum: numbersAt(view, 16), page };
+    const [salt, checksum] = [numbersAt(view, 8), numbersAt(view, 16)];
+    yield { offset, pageNumber: view.getUint32(0), fields, salt, checksum, page };
   }
 }
 

@@ -44,11 +44,17 @@ class Logged implements Disposable {
   }
 }
 
+function test(name: string, use: (logged: Logged) => void): void {
+  onFile.test(`WAL: ${name}`, (path) => {
+    using logged = new Logged(path);
+    return Promise.resolve(use(logged));
+  });
+}
+
 const frameAt = (number: number) => 32 + number * FRAME_BYTES;
 const flip = (log: Uint8Array, at: number, bit: number) => log.with(at, log[at] ^ 1 << bit);
 
-onFile.test("WAL: a flipped bit before the last transaction is damage, wherever it is", async (path) => {
-  using logged = new Logged(path);
+test("a flipped bit before the last transaction is damage, wherever it is", (logged) => {
   const log = logged.commit(2);
   // The size is a power of two, so one flipped bit makes the commit look like any other frame.
   equal(log.readUInt32BE(frameAt(2) + 4), 4);
@@ -61,9 +67,15 @@ onFile.test("WAL: a flipped bit before the last transaction is damage, wherever 
   ok(logged.damageIn(log.fill(0, 0, frameAt(1))), "the header and a frame are wiped out");
 });
 
-onFile.test("WAL: a log that is cut off anywhere, or is missing, is sound", async (path) => {
-  using logged = new Logged(path);
-  equal(damageInWal(`${path}.missing`), null);
+test("a flipped bit in a page of the last transaction looks like a tear", (logged) => {
+  const log = logged.commit(2);
+  for (let at = frameAt(3) + 24; at < frameAt(4); at++) {
+    equal(logged.damageIn(flip(log, at, 7)), null, `byte ${at}`);
+  }
+});
+
+test("a log that is cut off anywhere, or is missing, is sound", (logged) => {
+  equal(damageInWal(`${logged.path}.missing`), null);
   const log = logged.commit(3);
   for (let end = 0; end <= log.length; end += 8) {
     equal(logged.damageIn(log.subarray(0, end)), null, `cut at ${end}`);
@@ -71,8 +83,7 @@ onFile.test("WAL: a log that is cut off anywhere, or is missing, is sound", asyn
   }
 });
 
-onFile.test("WAL: after a reset, old frames and a torn last transaction are no damage", async (path) => {
-  using logged = new Logged(path);
+test("after a reset, old frames and a torn last transaction are no damage", (logged) => {
   // Every old frame is a commit.
   logged.commit(80, "a");
   logged.database.exec("PRAGMA wal_checkpoint(RESTART)");
@@ -90,8 +101,7 @@ onFile.test("WAL: after a reset, old frames and a torn last transaction are no d
   }
 });
 
-onFile.test("WAL: the frames of a transaction that was rolled back are no damage", async (path) => {
-  using logged = new Logged(path);
+test("the frames of a transaction that was rolled back are no damage", (logged) => {
   logged.commit(2);
   logged.database.exec(`PRAGMA cache_size = 2; BEGIN;
     INSERT INTO a VALUES (randomblob(20000)); INSERT INTO b VALUES (randomblob(20000)); ROLLBACK`);
@@ -100,13 +110,12 @@ onFile.test("WAL: the frames of a transaction that was rolled back are no damage
   equal(logged.damageIn(log), null);
 });
 
-onFile.test("WAL: commits that failed, and were overwritten by shorter ones, are no damage", async (path) => {
-  using logged = new Logged(path);
+test("commits that failed, and were overwritten by shorter ones, are no damage", (logged) => {
   logged.commit(2);
   // Each attempt begins at the same place of the log, as it does after a failed fsync.
   const attempts = ["abc", "bc", "c"].map((tables) => {
-    const copy = `${path}.${tables}`;
-    for (const suffix of ["", "-wal"]) Deno.copyFileSync(path + suffix, copy + suffix);
+    const copy = `${logged.path}.${tables}`;
+    for (const suffix of ["", "-wal"]) Deno.copyFileSync(logged.path + suffix, copy + suffix);
     using database = new DatabaseSync(copy);
     database.exec(`BEGIN; ${[...tables].map((name) => `UPDATE ${name} SET v = -1;`).join("")} END`);
     return Deno.readFileSync(`${copy}-wal`);
