@@ -50,6 +50,8 @@ const NO_COST = { bytes: 0, mutations: 0 };
 
 interface KvStorageParts {
   readonly kv: Deno.Kv;
+  /** The write-ahead log, if each commit must sync it. The store closes it. */
+  readonly wal: Deno.FsFile | null;
   /** Manages the space on the file's disk; null for a database that is remote or in memory. */
   readonly space: DiskSpace | null;
   /** The connection to the KV Connect service; null for a database that is not remote. */
@@ -115,9 +117,9 @@ export class KvStorage implements RecordStore {
    * damaged, and {@link StorageError} `cannot-open` if it belongs to another program.
    */
   static async open(parts: KvStorageParts): Promise<KvStorage> {
-    const { kv, space } = parts;
+    const { kv, wal, space, cacheBytesMax } = parts;
     await requireOwn(kv);
-    const { table, notable } = await KvTable.open(kv, parts.cacheBytesMax, space?.garbageMin);
+    const { table, notable } = await KvTable.open(kv, cacheBytesMax, space?.garbageMin, wal);
     const writes = table.version;
     const writer = new KvWriter(table, ({ message }) => {
       parts.report({ kind: "write-failed", reason: message });
@@ -312,6 +314,7 @@ export class KvStorage implements RecordStore {
     this.#documents.removePendingSets();
     await this.#writer.close();
     try {
+      this.parts.wal?.close();
       this.parts.kv.close();
     } finally {
       this.parts.release();

@@ -3,6 +3,7 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { IdentityFile } from "./disk/assigned_identity.ts";
 import { type DiskGauge, DiskSpace } from "./disk/disk_space.ts";
+import { openWalToSync } from "./disk/durable_file.ts";
 import { KvConnection } from "./deno_kv/kv_connect.ts";
 import { KvDocuments } from "./deno_kv/kv_documents.ts";
 import { mayBeOutOfSpace } from "./deno_kv/kv_errors.ts";
@@ -98,9 +99,12 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
       ? await KvConnection.of(opening, location, options.answerMs)
       : null;
     const kv = connection?.kv ?? await opening;
+    let wal: Deno.FsFile | null = null;
     try {
+      if (space !== null) wal = await openWalToSync(location);
       return await KvStorage.open({
         kv,
+        wal,
         space,
         connection,
         dataId,
@@ -110,6 +114,7 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
         release,
       });
     } catch (error) {
+      wal?.close();
       kv.close();
       throw error;
     }

@@ -10,6 +10,8 @@ interface OperatingSystem {
   readonly socketPathBytesMax: number;
   /** True if a file or directory that is open only for reading can be fsynced. Windows cannot. */
   readonly syncsWithoutWriteAccess: boolean;
+  /** True if a plain fsync, which is what SQLite calls, also flushes the drive's own cache. */
+  readonly fsyncFlushesDrive: boolean;
   /** True if an open file, or the directory that holds it, can be renamed. */
   readonly renamesOpenFiles: boolean;
   /** The character that separates the directories in PATH. */
@@ -32,6 +34,7 @@ const LINUX: OperatingSystem = {
   hasUnixSignals: true,
   socketPathBytesMax: 107,
   syncsWithoutWriteAccess: true,
+  fsyncFlushesDrive: true,
   renamesOpenFiles: true,
   pathDelimiter: ":",
   programSuffix: "",
@@ -43,12 +46,13 @@ const LINUX: OperatingSystem = {
 };
 
 /** The capabilities of macOS. They also apply to the BSDs. */
-const MACOS: OperatingSystem = { ...LINUX, socketPathBytesMax: 103 };
+const MACOS: OperatingSystem = { ...LINUX, socketPathBytesMax: 103, fsyncFlushesDrive: false };
 
 const WINDOWS: OperatingSystem = {
   hasUnixSignals: false,
   socketPathBytesMax: 0,
   syncsWithoutWriteAccess: false,
+  fsyncFlushesDrive: true,
   renamesOpenFiles: false,
   pathDelimiter: ";",
   programSuffix: ".exe",

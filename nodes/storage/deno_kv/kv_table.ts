@@ -88,6 +88,7 @@ export class KvTable {
     /** The versionstamp of the commit mark, which every commit checks and replaces. */
     private versionstamp: string | null,
     markedVersion: number | undefined,
+    private readonly wal: Deno.FsFile | null,
   ) {
     this.#chunkReader = new GroupReader(reader.kv);
     this.hadMark = markedVersion !== undefined;
@@ -96,19 +97,21 @@ export class KvTable {
 
   /**
    * Opens the table by reading its log of records. Throws `UnreadableFrame` if the log is damaged.
-   * See {@link RecordLog} for `cacheBytesMax` and `garbageMin`.
+   * See {@link RecordLog} for `cacheBytesMax` and `garbageMin`. If `wal` is given, a commit counts
+   * only once that file has been synced.
    */
   static async open(
     kv: Deno.Kv,
     cacheBytesMax: number,
     garbageMin = GARBAGE_MIN,
+    wal: Deno.FsFile | null = null,
   ): Promise<{ table: KvTable; notable: NotableFrames }> {
     const reader = new GroupReader(kv);
     const records = new RecordLog(reader, cacheBytesMax, garbageMin);
     const { value, versionstamp } = await kv.get(MARK_KEY);
     const mark = readMark(value);
     const notable = await records.open(mark);
-    return { table: new KvTable(records, reader, versionstamp, mark?.version), notable };
+    return { table: new KvTable(records, reader, versionstamp, mark?.version, wal), notable };
   }
 
   /**
@@ -168,7 +171,7 @@ export class KvTable {
    */
   async setUncounted(address: Address, value: Uint8Array): Promise<void> {
     const mark = { key: MARK_KEY, versionstamp: this.versionstamp };
-    await outcomeOf(this.reader.kv.atomic().check(mark).set(kvKey(address), value));
+    await outcomeOf(this.reader.kv.atomic().check(mark).set(kvKey(address), value), this.wal);
   }
 
   /**
@@ -181,7 +184,7 @@ export class KvTable {
     const fence = this.reader.kv.atomic();
     commit.fenceId ??= newId();
     this.#mark(fence, commit.fenceId, this.records.extent);
-    const outcome = await outcomeOf(fence);
+    const outcome = await outcomeOf(fence, this.wal);
     if (typeof outcome === "string") this.#settled(commit, false, outcome);
     else if (outcome.code !== "io" || await this.#readOutcome(commit) === "open") throw outcome;
   }
@@ -216,7 +219,7 @@ export class KvTable {
     const commit: Commit = { id: newId(), log };
     this.#indeterminate = commit;
     this.#mark(atomic, commit.id, log.extent);
-    const outcome = await outcomeOf(atomic);
+    const outcome = await outcomeOf(atomic, this.wal);
     if (typeof outcome === "string") return this.#settled(commit, true, outcome);
     // The commit may have happened despite any error. For example, KV Connect's client retries a
     // request whose answer was lost, and the service refuses the retry because the mark has
@@ -240,11 +243,9 @@ export class KvTable {
    * Throws if the disk does not answer, or if another process has written the mark.
    */
   async #readOutcome(commit: Commit): Promise<"happened" | "fenced" | "open"> {
-    const { value, versionstamp } = await this.reader.kv.get(MARK_KEY).catch((error) => {
-      // The codes `full` and `read-only` would tell the caller that nothing was stored.
-      throw new StorageError("io", storageErrorOf(error).message, { cause: error });
-    });
+    const { value, versionstamp } = await this.reader.kv.get(MARK_KEY).catch(failAsIo);
     if (versionstamp === this.versionstamp) return "open";
+    await this.wal?.sync().catch(failAsIo);
     const id = readMark(value)?.id ?? null;
     if (versionstamp === null || (id !== commit.id && id !== commit.fenceId)) {
       this.#indeterminate = null;
@@ -314,10 +315,19 @@ export class KvTable {
   }
 }
 
-/** Commits, and returns the new versionstamp or the error. */
-async function outcomeOf(atomic: Deno.AtomicOperation): Promise<string | StorageError> {
+/** Throws with the code `io`. The codes `full` and `read-only` would say that nothing was stored. */
+function failAsIo(error: unknown): never {
+  throw new StorageError("io", storageErrorOf(error).message, { cause: error });
+}
+
+/** Commits, syncs `wal` if it is given, and returns the new versionstamp or the error. */
+async function outcomeOf(
+  atomic: Deno.AtomicOperation,
+  wal: Deno.FsFile | null,
+): Promise<string | StorageError> {
   try {
     const result = await atomic.commit();
+    if (wal !== null) await wal.sync();
     return result.ok ? result.versionstamp : new StorageError("io", "The commit was refused");
   } catch (error) {
     return storageErrorOf(error);

@@ -38,3 +38,14 @@ export async function syncFile(path: string): Promise<void> {
     file.close();
   }
 }
+
+/**
+ * Opens the write-ahead log of an open database if its commits need a further sync to survive a
+ * power failure, and otherwise returns null. On macOS, the file's `sync` is `F_FULLFSYNC`.
+ *
+ * The database file itself must never be opened for this: closing any descriptor of a file drops
+ * all of the process's POSIX locks on it, including SQLite's. SQLite has no lock on the log.
+ */
+export async function openWalToSync(database: string): Promise<Deno.FsFile | null> {
+  return operatingSystem().fsyncFlushesDrive ? null : await Deno.open(`${database}-wal`);
+}

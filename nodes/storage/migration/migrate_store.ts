@@ -195,6 +195,7 @@ async function withStore<T>(
   const kv = await openKv(path);
   const store = await KvStorage.open({
     kv,
+    wal: null,
     space: null,
     connection: null,
     dataId: () => Promise.resolve(null),
