@@ -8,6 +8,7 @@
  */
 import { dirname, join, relative, resolve } from "node:path";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { KV_VARIABLES } from "../../nodes/storage/disk/database_path.ts";
 import { memoryFlagsOfChild } from "../../nodes/system/memory_budget.ts";
 import { operatingSystem } from "../../nodes/system/operating_system.ts";
 import { ORDERS, PAUSED_LINE } from "../../nodes/system/parent_pipe.ts";
@@ -278,6 +279,8 @@ function argumentsOf(start: LaunchedStart, permitted: (path: string) => string):
     // The node reads the disk's size and free space for the store's reserve, and the memory size
     // for its limit of keys.
     "--allow-sys=statfs,systemMemoryInfo",
+    // The node removes these variables from its environment.
+    `--allow-env=${KV_VARIABLES}`,
     start.program,
     "--child",
     "--id",

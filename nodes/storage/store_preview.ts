@@ -5,6 +5,7 @@
 import { pathToFileURL } from "node:url";
 import { DatabaseSync } from "node:sqlite";
 import { KvConnection } from "./deno_kv/kv_connect.ts";
+import { openDenoKv } from "./disk/database_path.ts";
 import { cannotOpen, exists, fileSize, isFile, isRemote } from "./disk/kv_file.ts";
 import {
   type Address,
@@ -40,7 +41,7 @@ type Rows = (address: Address) => Promise<unknown>;
 export async function previewStore(
   location: string,
   names: readonly string[],
-  openKv: (url: string) => Promise<Deno.Kv> = Deno.openKv,
+  openKv: (url: string) => Promise<Deno.Kv> = openDenoKv,
 ): Promise<StorePreview | null> {
   if (isRemote(location)) return await previewRemote(location, openKv(location), names);
   if (!isFile(location) || fileSize(location) === 0) return null;
