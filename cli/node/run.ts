@@ -31,6 +31,7 @@ import {
 import { memoryBudget } from "../../nodes/system/memory_budget.ts";
 import type { NodeLog, NodeOptions, RunningNode } from "../../nodes/process/node.ts";
 import { NodeRunner } from "../../nodes/process/node_runner.ts";
+import { locateStore } from "../../nodes/process/node_store.ts";
 import { obeyParent } from "../../nodes/system/parent_pipe.ts";
 import { addSystemRootsToDefaults } from "../../nodes/system/trust.ts";
 import { StartError } from "../../nodes/process/start_error.ts";
@@ -170,9 +171,9 @@ async function joinIfAsked(node: RunningNode, flags: NodeFlags, log: NodeLog): P
 }
 
 function optionsOf(flags: NodeFlags): NodeOptions {
-  const { kv, weight, zone, allowOrigins, loss, allowFaults = false, seed } = flags;
+  const { weight, zone, allowOrigins, loss, allowFaults = false, seed } = flags;
   return {
-    kv,
+    kv: locateStore(flags.kv),
     keysMax: flags.keysMax ?? memoryBudget().keysMax,
     joinAttributes: { weight, zone },
     ...readCredentials(flags),

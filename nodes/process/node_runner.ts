@@ -137,6 +137,7 @@ export class NodeRunner {
   private async boot({ claim, moved, outdated }: Findings): Promise<void> {
     const opened = await openNodeStore({
       kv: this.options.kv,
+      link: this.flags.kv,
       keysMax: this.options.keysMax,
       id: this.likelyId,
       log: this.log,

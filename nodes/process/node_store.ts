@@ -8,7 +8,15 @@ import type { Warning } from "../../lib/health/warnings.ts";
 import { commandLine, quoted } from "../../lib/text/command.ts";
 import { recordsMaxFor } from "../host/key_limit.ts";
 import { JOIN_FLAGS } from "../host/node_identity.ts";
-import { asideName, exists, outdatedFiles, renamesOf } from "../storage/disk/kv_file.ts";
+import { targetOf } from "../storage/disk/database_path.ts";
+import {
+  asideName,
+  cannotOpen,
+  exists,
+  outdatedFiles,
+  renamesOf,
+} from "../storage/disk/kv_file.ts";
+import { resolveStore, takeOverFromLink } from "../storage/disk/store_link.ts";
 import { CACHE_BYTES_MAX, openStorage } from "../storage/open_storage.ts";
 import {
   type AsideLabel,
@@ -23,6 +31,8 @@ import { StartError, storeStartError } from "./start_error.ts";
 
 interface StoreOptions {
   readonly kv: string;
+  /** The value of `--kv`, which differs from `kv` if it is a symbolic link. */
+  readonly link?: string;
   readonly keysMax: number;
   readonly id: string;
   readonly log: NodeLog;
@@ -69,13 +79,28 @@ const LEVELS: Partial<Record<StorageReport["kind"], keyof NodeLog>> = {
 const REFILL_WAIT_MS = 20_000;
 const ASK_AGAIN_MS = 250;
 
+/**
+ * Returns the location of the store that `--kv` names, which is the target if it names a link.
+ * Throws {@link StartError}.
+ */
+export function locateStore(given: string): string {
+  try {
+    const location = resolveStore(given);
+    if (location !== given) takeOverFromLink(given, location);
+    return location;
+  } catch (error) {
+    throw storeStartError(error instanceof StorageError ? error : cannotOpen(given, error));
+  }
+}
+
 /** Opens the node's store. Throws {@link StartError} if that fails. */
 export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
-  const { kv, id, log, outdated } = options;
+  const { kv, link = kv, id, log, outdated } = options;
   const setAside: (StorageReport & { kind: "file-set-aside" })[] = [];
   try {
     const store = await openStorage({
       location: kv,
+      link,
       node: id,
       recordsMax: recordsMaxFor(options.keysMax),
       cacheBytesMax: Math.min(CACHE_BYTES_MAX, memoryBudget().cacheBytes),
@@ -88,7 +113,9 @@ export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
         log[LEVELS[report.kind] ?? "warn"](describeReport(report, true), { event: report.kind });
       },
     });
-    const earlier = outdatedFiles(kv).filter((path) =>
+    // Release 0.7.0 set a link aside instead of its target, so such a name may lead to this store.
+    const earlier = [...new Set([kv, link])].flatMap(outdatedFiles).filter((path) =>
+      targetOf(path) !== kv &&
       !setAside.some(({ movedTo }) => basename(movedTo) === basename(path))
     );
     return {

@@ -19,6 +19,7 @@ import { UnreadableFrame } from "./format/record_frame.ts";
 import { type AsideLabel, type RecordStore, StorageError, type StorageReport } from "./storage.ts";
 import { formatOfFile, MIGRATED_FORMAT, requireFormat } from "./format/store_format.ts";
 import { openDenoKv } from "./disk/database_path.ts";
+import { resolveStore } from "./disk/store_link.ts";
 
 /**
  * The default limit of the cache for small records, which holds 1.4 million records with values of
@@ -42,6 +43,8 @@ export interface OpenStorageOptions {
    * directory is created if it is missing.
    */
   readonly location: string;
+  /** The link that was resolved to `location`, if any. `identity.json` is in its directory. */
+  readonly link?: string | undefined;
   /** The id of the store's node. A new store takes the data id that was assigned to this node. */
   readonly node?: NodeId;
   /**
@@ -85,7 +88,8 @@ export interface OpenStorageOptions {
  * error, unless `onDamage` throws one. A file of format 1 is migrated.
  */
 export async function openStorage(options: OpenStorageOptions): Promise<RecordStore> {
-  const { location, cacheBytesMax = CACHE_BYTES_MAX } = options;
+  const { link = options.location, cacheBytesMax = CACHE_BYTES_MAX } = options;
+  const location = resolveStore(options.location);
   const report = (news: StorageReport) => {
     if (news.kind === "write-failed" && isFile(location)) noteFailure(location, news.reason);
     options.report?.(news);
@@ -134,7 +138,7 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
     });
   }
   const lock = await lockFile(location);
-  const identity = new IdentityFile(location, options.node);
+  const identity = new IdentityFile(link, options.node);
   // The empty store that follows lacks the data, so it must get a new data id, not the assigned
   // one.
   const setFileAside = async (label: AsideLabel, reason: string) => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { IDENTITY_FILE, writeAssignedIdentity } from "./disk/assigned_identity.ts";
 import { MARK_KEY } from "./log/commit_mark.ts";
-import { exists } from "./disk/kv_file.ts";
+import { exists, outdatedFiles } from "./disk/kv_file.ts";
 import type { KvStorage } from "./kv_storage.ts";
 import { openStorage } from "./open_storage.ts";
 import type { StorageReport } from "./storage.ts";
@@ -116,5 +116,17 @@ Deno.test("a store is created and opened again in a directory behind a link", as
     const dataId = await storeOneRecord(join(link, "node.sqlite3"));
     assert.equal(await storeOneRecord(join(link, "node.sqlite3")), dataId);
     assert.equal(await storeOneRecord(location), dataId);
+  });
+});
+
+Deno.test("a store behind a link is set aside at its target, and the link stays", async () => {
+  await withFile(async (target) => {
+    const link = join(dirname(target), "link");
+    await Deno.symlink(target, link);
+    const dataId = await storeOneRecord(link);
+    await (await openStorage({ location: link, setAside: "old" })).close();
+    assert.ok(Deno.lstatSync(link).isSymlink);
+    assert.notEqual(await storeOneRecord(target), dataId);
+    assert.equal(await storeOneRecord(outdatedFiles(target)[0] as string), dataId);
   });
 });

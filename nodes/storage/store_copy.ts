@@ -63,8 +63,8 @@ async function copyStopped(path: string, copy: string): Promise<void> {
   try {
     source = await Deno.realPath(path);
     await requireDatabase(path, files.use(await Deno.open(source)));
-    // A node locks the path that it was given, which may be a link or its target, so try both. The
-    // node cannot start while the lock is held here.
+    // A node of 0.7.0 has its lock beside a link, and a later one beside the target. The node cannot
+    // start while the lock is held here.
     for (const lock of [`${path}.lock`, `${source}.lock`].filter(exists)) {
       if (await files.use(await Deno.open(lock)).tryLock(false)) continue;
       const advice = "stop its node, or export the running cluster with --url";

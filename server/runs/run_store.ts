@@ -14,6 +14,7 @@ import { lockFile, setAside } from "../../nodes/storage/disk/kv_file.ts";
 import { storageErrorOf } from "../../nodes/storage/deno_kv/kv_errors.ts";
 import { StorageError } from "../../nodes/storage/storage.ts";
 import { openDenoKv } from "../../nodes/storage/disk/database_path.ts";
+import { resolveStore } from "../../nodes/storage/disk/store_link.ts";
 
 const DATABASE = "runs.sqlite3";
 const CHUNK_BYTES = 60_000;
@@ -53,8 +54,8 @@ export class RunStore<R extends Numbered> {
     directory: string | null,
     report: (line: string) => void = () => {},
   ): Promise<RunStore<R>> {
-    if (directory === null) return new RunStore(await Deno.openKv(":memory:"), null, () => {});
-    const path = join(directory, DATABASE);
+    if (directory === null) return new RunStore(await openDenoKv(":memory:"), null, () => {});
+    const path = resolveStore(join(directory, DATABASE));
     const lock = await lockFile(path);
     try {
       const { damage } = checkFile(path);

@@ -1,5 +1,3 @@
-import { targetOf } from "./database_path.ts";
-
 /**
  * Detects that the files of an open database were deleted or replaced. Such a file keeps working
  * for the process that has it open, but all its data is lost when that process ends.
@@ -11,14 +9,9 @@ export class FileWatch {
   gonePath: string | null = null;
   readonly #identities: ReadonlyMap<string, string | undefined>;
 
-  /**
-   * The database must be open and must have been written to, so that its write-ahead log exists.
-   * SQLite keeps that log beside the target of a link.
-   */
+  /** The database must be open, so that its write-ahead log exists. */
   constructor(path: string) {
-    this.#identities = new Map(
-      [path, `${targetOf(path)}-wal`].map((each) => [each, identityOf(each)]),
-    );
+    this.#identities = new Map([path, `${path}-wal`].map((each) => [each, identityOf(each)]));
   }
 
   check(): void {

@@ -40,13 +40,17 @@ export async function lockFile(path: string): Promise<LockedFile> {
   }
   if (!await file.tryLock(true)) {
     file.close();
-    throw new StorageError(
-      "in-use",
-      `Another process has ${path} open. Give this node its own file, or stop the other process. ` +
-        "If that is this node, and is stopping already, wait until it has ended",
-    );
+    throw inUse(path);
   }
   return { release: () => file.close() };
+}
+
+export function inUse(path: string): StorageError {
+  return new StorageError(
+    "in-use",
+    `Another process has ${path} open. Give this node its own file, or stop the other process. ` +
+      "If that is this node, and is stopping already, wait until it has ended",
+  );
 }
 
 /**

@@ -86,9 +86,7 @@ export async function makeShrinkable(path: string): Promise<void> {
   const draft = `${path}.draft`;
   const removeDraft = () => Deno.remove(draft).catch(() => {});
   try {
-    const { isFile, mode, uid, gid } = await Deno.lstat(path);
-    // Leave a symbolic link alone: a copy in its place would move the data to the link's disk.
-    if (!isFile) return;
+    const { mode, uid, gid } = await Deno.stat(path);
     await removeDraft();
     copyDatabase(path, draft);
     // The last connection to close removes the WAL. A WAL that is still there belongs to the old

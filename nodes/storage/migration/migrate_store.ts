@@ -54,8 +54,7 @@ interface OldIdentity {
  * The file then still has all its data.
  */
 export async function migrateStore(migration: Migration): Promise<void> {
-  const { path: given, report } = migration;
-  const path = Deno.lstatSync(given).isSymlink ? Deno.realPathSync(given) : given;
+  const { path, report } = migration;
   const draft = `${path}.migrating`;
   try {
     report({ kind: "migrating", path, format: MIGRATED_FORMAT });
