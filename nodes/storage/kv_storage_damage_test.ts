@@ -51,7 +51,7 @@ async function crashWithFlipIn(key: string, location: string): Promise<Uint8Arra
 onFile.test("storage: a damaged write-ahead log stays as it is, until it is set aside with its store", async (location) => {
   const log = await crashWithFlipIn("middle-key", location);
   const onDamage = (reason: string) => Promise.reject(new Error(reason));
-  await assert.rejects(openStorage({ location, onDamage }), /write-ahead log cannot be read/);
+  await assert.rejects(openStorage({ location, onDamage }), /write-ahead log is broken/);
   const reports: StorageReport[] = [];
   const store = await openStorage({ location, report: (each) => reports.push(each) });
   await store.close();

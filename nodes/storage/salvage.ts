@@ -9,6 +9,7 @@ import { MARK_KEY, readMark } from "./log/commit_mark.ts";
 import { earlierHeads, emptyPage, hasHeads, pageKey } from "./log/record_pages.ts";
 import { extentOnDisk, storedPage } from "./log/stored_pages.ts";
 import { openDenoKv, openSqlite } from "./disk/database_path.ts";
+import { damageInWal } from "./disk/wal_check.ts";
 
 /**
  * After a damaged row, this many further row ids are tried before the rest of the file is given up.
@@ -21,10 +22,12 @@ const SKIPPED_ROWS_MAX = 100_000;
 const LENIENT = { open: true, defensive: false };
 
 /**
- * Copies the readable rows of `damaged` into the new file `target`. Returns the number of log pages
- * that are lost with their keys. Throws if nothing can be read.
+ * Copies the readable rows of `damaged` into the new file `target`. Returns the number of pages that
+ * are lost with their keys. A bad frame of the write-ahead log counts as one, and takes all later
+ * writes with it. Throws if nothing can be read.
  */
 export async function salvage(damaged: string, target: string): Promise<number> {
+  const badFrames = damageInWal(damaged) === null ? 0 : 1;
   await createDatabase(target);
   {
     using from = openSqlite(damaged, LENIENT);
@@ -41,7 +44,7 @@ export async function salvage(damaged: string, target: string): Promise<number> 
     to.exec("COMMIT");
   }
   using kv = await openDenoKv(target);
-  return await fillLostPages(kv);
+  return badFrames + await fillLostPages(kv);
 }
 
 function* readableRows(database: DatabaseSync): Generator<Record<string, SQLOutputValue>> {

@@ -102,6 +102,25 @@ Deno.test("export --store: damage fails, and --partial saves the rest and tells 
     ok(values.has("key-1") && !values.has("key-30") && Number(end?.lostPages) > 0, "a cut file");
   }));
 
+Deno.test("export --store: a damaged write-ahead log fails, and --partial saves the writes before", () =>
+  withDirectory(async (directory) => {
+    const [path, crashed] = [join(directory, "db"), join(directory, "crashed")];
+    const keys = await makeStore(path, 2);
+    const store = await openStorage({ location: path });
+    for (const key of ["before", "flipped", "after"]) {
+      await store.store({ key, siblings: [VERSION] }, positionOf(key));
+    }
+    const log = await Deno.readFile(`${path}-wal`);
+    log[Buffer.from(log).indexOf("flipped")] ^= 1;
+    await Deno.writeFile(`${crashed}-wal`, log);
+    await Deno.copyFile(path, crashed);
+    await store.close();
+    await until("the file is closed", () => !exists(`${path}-wal`));
+    await rejects(exported(crashed), { kind: "failed", message: /write-ahead log.* --partial/ });
+    const { values, end } = await exported(crashed, true);
+    deepEqual([[...values.keys()].sort(), end?.lostPages], [["before", ...keys], 1]);
+  }));
+
 Deno.test("export --store: what is no store is refused with the cause", () =>
   withDirectory(async (directory) => {
     const path = (name: string) => join(directory, name);

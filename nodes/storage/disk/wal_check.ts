@@ -53,7 +53,7 @@ export function damageInWal(database: string): string | null {
   try {
     const offset = damagedOffset(file);
     if (offset === null) return null;
-    return `its write-ahead log cannot be read from byte ${offset} on, and has later writes`;
+    return `its write-ahead log is broken at byte ${offset}, so the later writes cannot be read`;
   } finally {
     closeSync(file);
   }

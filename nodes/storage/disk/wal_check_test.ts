@@ -61,7 +61,7 @@ test("a flipped bit before the last transaction is damage, wherever it is", (log
   for (let at = 0; at < frameAt(3); at++) {
     const start = at < 32 ? 0 : at - (at - 32) % FRAME_BYTES;
     for (const bit of at - start < 32 ? [0, 1, 2, 3, 4, 5, 6, 7] : [at % 8]) {
-      match(logged.damageIn(flip(log, at, bit)) ?? `${at}.${bit}`, new RegExp(`byte ${start} on`));
+      match(logged.damageIn(flip(log, at, bit)) ?? `${at}.${bit}`, new RegExp(`byte ${start},`));
     }
   }
   ok(logged.damageIn(log.fill(0, 0, frameAt(1))), "the header and a frame are wiped out");
