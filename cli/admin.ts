@@ -128,10 +128,16 @@ verb(
   (access, _, id) => safeToStop(access, id),
 );
 command.command("export").description("write all keys with their versions to a file")
-  .requiredOption("--out <file>", "the file; - is standard output")
-  .option("--partial", "save what survives if ranges are unreachable or lost, or records damaged")
+  .requiredOption(
+    "--out <path>",
+    "a new file, DIR/ for a dated file in DIR, or - for standard output",
+  )
+  .option("--partial", "save what can be read, even if acknowledged writes may be missing")
   .addOption(
-    new Option("--complete", "fail unless every member was read").conflicts(["partial", "store"]),
+    new Option("--complete", "fail even if only one member was not read").conflicts([
+      "partial",
+      "store",
+    ]),
   )
   .option("--store <file>", "read the file of a stopped node, and no cluster; needs no --url")
   .action((_, declared: Command) => {

@@ -68,7 +68,7 @@ export function nodeUrl(text: string): string {
  * Returns the flags besides `--url` that another command needs to reach the cluster, each followed
  * by its file.
  */
-export function accessFlags(
+function accessFlags(
   { secretFile, ca }: {
     readonly secretFile?: string | undefined;
     readonly ca?: string | undefined;

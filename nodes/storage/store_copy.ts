@@ -86,20 +86,6 @@ async function copyStopped(path: string, copy: string): Promise<void> {
   }
 }
 
-/**
- * True if the path is an SQLite file. A pipe is never read, because that would consume its data.
- */
-export async function isDatabase(path: string): Promise<boolean> {
-  try {
-    if (!(await Deno.stat(path)).isFile) return false;
-    using file = await Deno.open(path);
-    await requireDatabase(path, file);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 async function requireDatabase(path: string, file: Deno.FsFile): Promise<void> {
   const { isDirectory, size } = await file.stat();
   if (isDirectory) throw noStore(path, "it is a directory. Name the file, such as node.sqlite3");

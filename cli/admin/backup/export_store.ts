@@ -5,26 +5,21 @@ import type { KeyPlace } from "../../../lib/dynamo/types/records.ts";
 import { reportOf } from "../../../lib/health/restores.ts";
 import { plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
-import { lostRecordWarnings } from "../../../nodes/host/fitness.ts";
-import { type DiskMemory, readMemory, readOrigin } from "../../../nodes/process/disk_memory.ts";
+import { readMemory, readOrigin } from "../../../nodes/process/disk_memory.ts";
 import { exists } from "../../../nodes/storage/disk/kv_file.ts";
-import { isDatabase, openCopy } from "../../../nodes/storage/store_copy.ts";
+import { openCopy } from "../../../nodes/storage/store_copy.ts";
 import { type RecordStore, StorageError } from "../../../nodes/storage/storage.ts";
 import { scratchDirectory } from "../../../nodes/system/scratch.ts";
-import { accessFlags, type CommonFlags } from "../access.ts";
-import type { Origin, Reason } from "./earlier_file.ts";
 import { type ExportFlags, writeExport } from "./export.ts";
-import { type Gaps, type Head, headAt, SETTINGS } from "./file_format.ts";
-import { failing, inTemporaryPlace, temporary } from "./files.ts";
+import { type Gaps, SETTINGS } from "./file_format.ts";
+import { checkOutput, failing, inTemporaryPlace, temporary } from "./files.ts";
 import { restoreMark } from "./restores.ts";
 import { PARTIAL_ADVICE } from "./ring_reader.ts";
 
 const PAGE_RECORDS = 2_000;
 
-type StoreFlags = ExportFlags & CommonFlags;
-
-export async function exportStore(path: string, flags: StoreFlags): Promise<number> {
-  await refuseStore(flags.out);
+export async function exportStore(path: string, flags: ExportFlags): Promise<number> {
+  checkOutput(flags.out);
   using directory = temporary(
     await inTemporaryPlace((parent) => scratchDirectory("export", parent))
       .catch(failing(`cannot make a directory for a copy of ${path} (see TMPDIR)`, "failed")),
@@ -39,21 +34,11 @@ export async function exportStore(path: string, flags: StoreFlags): Promise<numb
   }
 }
 
-/**
- * Throws if `out` is a node's store or its write-ahead log. Unlike an earlier export, a store
- * cannot be kept under a second name, as its log would stay behind.
- */
-async function refuseStore(out: string): Promise<void> {
-  const store = (await Deno.realPath(out).catch(() => out)).replace(/-wal$/, "");
-  if (!await isDatabase(store)) return;
-  throw new ClusterError("refused", `--out would replace the store ${store}: name another file`);
-}
-
 async function exportRecords(
   path: string,
   store: RecordStore,
   lostPages: number,
-  flags: StoreFlags,
+  flags: ExportFlags,
 ): Promise<number> {
   const origin = await readOrigin(store);
   if (origin === null) {
@@ -70,6 +55,9 @@ async function exportRecords(
       const from: { after?: KeyPlace } = after === null ? {} : { after };
       const page = await store.scan({ limit: PAGE_RECORDS, ...from });
       damagedRecords.push(...page.unreadable.map(({ position, key }) => ({ position, key })));
+      for (const { position, record: { key, isLost } } of page.records) {
+        if (isLost) damagedRecords.push({ position, key });
+      }
       const records = page.records.map(({ record }) => record)
         .filter(({ siblings }) => siblings.length > 0);
       for (const { stampUs } of records.flatMap(({ siblings }) => siblings)) {
@@ -84,7 +72,7 @@ async function exportRecords(
   // A damaged membership record is ignored, as it must not keep the store's keys from being
   // exported.
   const memory = await readMemory(store).catch(() => null);
-  const finish = async () => {
+  const finish = () => {
     if (damagedRecords.length > 0 && !flags.partial) {
       const damage = plural(damagedRecords.length, "damaged record");
       throw new ClusterError("failed", `${path} has ${damage}. ${PARTIAL_ADVICE}`);
@@ -96,14 +84,7 @@ async function exportRecords(
     const warnings = exists(`${Deno.realPathSync(path)}-wal`) ? [] : [
       `there is no ${path}-wal: if the node was killed, its latest writes are in that file`,
     ];
-    const lost = lostRecordWarnings(store.lostKeys, true).map(({ text }) => text);
-    const isComplete = !flags.partial && lost.length === 0 && memory !== null;
-    return {
-      gaps: { ...gaps, store: { node: origin.id, lastWriteAt } },
-      warnings: [...warnings, ...lost],
-      origin: originOf(memory, flags),
-      keepsEarlier: await otherDiskAt(flags.out, isComplete ? source : undefined),
-    };
+    return { gaps: { ...gaps, store: { node: origin.id, lastWriteAt } }, warnings };
   };
   const restored = memory?.membership?.state.restored;
   const head = {
@@ -115,32 +96,4 @@ async function exportRecords(
     ...SETTINGS.parse(config),
   };
   return await writeExport({ head, windows: windows(), finish }, flags);
-}
-
-/**
- * Returns a reason to keep the file at `out`, which may be all that is left of another disk. That
- * file may be replaced only if it is an export of this same store, in the same or an earlier state.
- * `complete` identifies this store, and is undefined if the new export may lack keys.
- */
-async function otherDiskAt(out: string, complete: Head["source"]): Promise<Reason | undefined> {
-  const { source } = await headAt(out) ?? {};
-  if (complete && source?.dataId === complete.dataId && source.writes <= complete.writes) {
-    return undefined;
-  }
-  return { text: "may have keys that this export lacks" };
-}
-
-/**
- * Describes the cluster that the store belongs to. The URLs are those of `--url`, or else the
- * members' URLs that the store remembers.
- */
-function originOf(memory: DiskMemory | null, flags: StoreFlags): Origin {
-  const { era = 0, restored, members: entries } = memory?.membership?.state ?? {};
-  const members = entries?.filter(({ memberStatus }) => memberStatus === "member")
-    .map(({ member }) => member) ?? memory?.initialConfig?.members ?? [];
-  return {
-    members: [{ reapingEra: era, restore: restored && reportOf(restored) }],
-    urls: flags.url ?? members.map(({ url }) => url),
-    flags: accessFlags(flags),
-  };
 }

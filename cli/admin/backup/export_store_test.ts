@@ -144,70 +144,30 @@ Deno.test("export --store: what is no store is refused with the cause", () =>
     for (const [name, message] of Object.entries(causes)) {
       await rejects(exported(path(name)), { kind: "refused", message });
     }
-    await rejects(exportStore(path("unused"), { out: path("unused") }), /would replace the store/);
   }));
 
-Deno.test("export --store: a store that went back keeps the earlier export, however much it has written since", () =>
+Deno.test("export --store: it replaces no file, not even its store", () =>
   withDirectory(async (directory) => {
-    const [path, out] = [join(directory, "db"), join(directory, "out")];
-    let stdout = "";
-    using _signals = replacing(Deno, "addSignalListener", () => {});
-    using _stderr = replacing(Deno.stderr, "writeSync", ({ length }) => length);
-    using _stdout = replacing(Deno.stdout, "writeSync", (bytes) => {
-      stdout = new TextDecoder().decode(bytes);
-      return bytes.length;
-    });
+    const [path, table] = [join(directory, "db"), join(directory, "table")];
     await makeStore(path, 1);
-    await Deno.copyFile(path, `${path}.snapshot`);
-    const store = await openStorage({ location: path });
-    const siblings: Version[] = [{ ...VERSION, dot: ["a", 2], clock: [["a", 1]] }];
-    await store.store({ key: "key-0", siblings }, positionOf("key-0"));
-    await store.close();
-    await until("the file is closed", () => !exists(`${path}-wal`));
-    await exportStore(path, { out });
-    const earlier = await Deno.readTextFile(out);
-    await Deno.rename(`${path}.snapshot`, path);
-    await makeStore(path, 9);
-    await exportStore(path, { out, json: true, url: ["http://n1"] });
-    const { file, rollForward } = JSON.parse(stdout).kept;
-    deepEqual(await Deno.readTextFile(file), earlier);
-    ok(rollForward.endsWith(" --url http://n1"), rollForward);
+    await Deno.writeTextFile(table, "name,city");
+    for (const out of [path, table]) {
+      const before = await Deno.readFile(out);
+      await rejects(exportStore(path, { out }), { kind: "refused", message: /replaces no file/ });
+      deepEqual(await Deno.readFile(out), before);
+    }
   }));
 
-Deno.test("export --store: an earlier export is kept, unless this store has moved on from it", () =>
+Deno.test("export --store: a store that has given a damaged record up needs --partial", () =>
   withDirectory(async (directory) => {
-    const path = (name: string) => join(directory, name);
-    using _signals = replacing(Deno, "addSignalListener", () => {});
-    using _stdout = replacing(Deno.stdout, "writeSync", ({ length }) => length);
-    const read = () => Deno.readTextFile(path("out")).catch(() => "");
-    const keeps = async (store: string, partial = false) => {
-      let stderr = "";
-      using _stderr = replacing(Deno.stderr, "writeSync", (bytes) => {
-        stderr += new TextDecoder().decode(bytes);
-        return bytes.length;
-      });
-      const earlier = await read();
-      await exportStore(path(store), { out: path("out"), partial });
-      ok(await read() !== earlier, "a script finds the new export under the name that it gave");
-      const [, kept] = /is kept as (.*)/.exec(stderr) ?? [];
-      return kept !== undefined && await Deno.readTextFile(kept) === earlier;
-    };
-    await makeStore(path("a"), 1);
-    await Deno.copyFile(path("a"), path("backup"));
-    await makeStore(path("a"), 2);
-    await makeStore(path("b"), 9);
-    deepEqual([await keeps("backup"), await keeps("a"), await keeps("a")], [false, false, false]);
-    ok(await keeps("backup"), "an older copy of the same store");
-    ok(await keeps("b"), "another store of the same node");
-    ok(await keeps("b", true), "a store that may be damaged");
-    await Deno.writeTextFile(path("out"), (await read()).replace(/"source":\{.*?\},/, ""));
-    ok(await keeps("b"), "an export of a cluster, or by an earlier release");
-    await rejects(exportStore(path("a"), { out: path("b") }), /would replace the store/);
-    await Deno.writeTextFile(path("out"), "packed");
-    ok(await keeps("b"), "a file that is no export");
-    const store = await openStorage({ location: path("b") });
+    const path = join(directory, "db");
+    await makeStore(path, 2);
+    const store = await openStorage({ location: path });
     await store.store({ key: "key-0", siblings: [], isLost: true }, positionOf("key-0"));
     await store.close();
-    await until("the file is closed", () => !exists(path("b-wal")));
-    ok(await keeps("b"), "a store that has given a damaged record up");
+    await until("the file is closed", () => !exists(`${path}-wal`));
+    await rejects(exported(path), { kind: "failed", message: /has 1 damaged record\. --partial/ });
+    const { values, end } = await exported(path, true);
+    deepEqual([...values.keys()], ["key-1"]);
+    deepEqual(end?.damagedRecords, [{ position: positionOf("key-0"), key: "key-0" }]);
   }));

@@ -2,14 +2,21 @@
 import { deepEqual, equal, match, notEqual, ok, rejects } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
-import { gunzipSync, gzipSync } from "node:zlib";
 import { findMembers } from "../../../cluster/client/members.ts";
 import { withDirectory } from "../../../tests/support/live_cluster.ts";
 import type { Access } from "../access.ts";
 import { exportCluster, type ExportFlags } from "./export.ts";
-import { ExportReader, ExportText } from "./file_format.ts";
+import { ExportReader } from "./file_format.ts";
 import { openInput, writeOutput } from "./files.ts";
-import { DOWN, known, record, replacing, ScriptedMembers } from "./members_under_test.ts";
+import {
+  at,
+  DOWN,
+  known,
+  record,
+  replacing,
+  type Script,
+  ScriptedMembers,
+} from "./members_under_test.ts";
 import { VERSION } from "../../../nodes/system/version.ts";
 
 /**
@@ -46,66 +53,66 @@ function capturing() {
 const SETTINGS = { mode: "dvv", siblingsMax: 9, siblingBytesMax: 99 } as const;
 
 interface Case {
+  /** The members. Those in `down` never answer. */
   readonly ids?: readonly string[];
-  readonly clusterId?: string;
-  readonly ready?: boolean;
-  readonly claimed?: boolean;
+  readonly down?: readonly string[];
+  /** The owners of the ring's only range. By default, they are the members. */
+  readonly owners?: readonly string[];
   readonly flags?: Omit<ExportFlags, "out">;
   readonly hasSecret?: boolean;
   readonly records?: readonly object[];
-  /** The records that n1 cannot read. */
-  readonly damaged?: readonly { position: string; key: string }[];
-  /** The parts of the ring that are complete on n1. By default, the whole ring is. */
-  readonly complete?: readonly { start: string; end: string }[];
-  /** Produces the answer to every status request after the first. */
-  readonly later?: (status: object) => Promise<object>;
+  /** How the members' pages differ from those of healthy members. */
+  readonly pages?: Script;
+  /** How the status of n1 differs from that of a healthy member, before and after the reading. */
+  readonly first?: object;
+  readonly last?: object | Error;
 }
 
-/** Exports a cluster of which only n1 answers. */
+const CONFIG = { n: 3, r: 2, w: 2, pr: 0, pw: 0, ...SETTINGS };
+const FIVE = ["n1", "n2", "n3", "n4", "n5"];
+const recovery = (fields: object) => ({
+  recovery: { status: "settled", waitingFor: [], ...fields },
+});
+
+/** Exports a cluster of scripted members. */
 async function exported(out: string, given: Case = {}) {
-  const { ids = ["n1"], ready = true, claimed = false, hasSecret = true } = given;
-  const { damaged = [], complete } = given;
-  // The reader waits a while for a gap to close, and only answers advance the scripted clock.
-  const page = {
-    records: given.records ?? [record("1")],
-    damaged,
-    ...complete && { complete, ms: 300 },
-  };
-  using members = new ScriptedMembers(({ id }) => id === "n1" ? page : { failure: DOWN });
-  const status = {
-    id: "n1",
+  const { ids = ["n1"], down = [], owners = ids, hasSecret = true } = given;
+  const { records = [record("1")], first = {}, last = first } = given;
+  using members = new ScriptedMembers((request) =>
+    down.includes(request.id) ? { failure: DOWN } : { records, ...given.pages?.(request) }
+  );
+  const healthy = {
     cluster: "c",
-    clusterId: given.clusterId,
     version: VERSION,
     memberStatus: "member",
     reapingEra: 0,
-    ready,
-    claimed,
-    config: { n: 3, r: 2, w: 2, pr: 0, pw: 0, ...SETTINGS },
+    ready: true,
+    config: CONFIG,
     ringVersion: "",
-    recovery: { status: "settled", waitingFor: [] },
+    ...recovery({}),
     members: ids.map((id) => known(id)),
     keys: 1,
     bytesOnDisk: null,
     hints: {},
     peers: {},
     antiEntropy: { ready: true },
-    warnings: ["it is claimed"],
-    warningCodes: ["claimed"],
+    warnings: [],
+    warningCodes: [],
   };
-  let asked = 0;
+  const range = { start: at("0"), end: at("0"), share: 1, primaries: owners };
   const access = {
     timeoutMs: members.timeoutMs,
-    urls: ["http://n1"],
-    flags: [],
     members() {
       equal(hasSecret, true, "this needs the secret");
       return findMembers(this as unknown as Access, ["http://n1"]);
     },
     ask(url: string, route: string, question = {}) {
-      if (route === "GET /ring") return Promise.resolve({ ranges: [] });
-      if (url !== "http://n1" || route !== "GET /status") return members.ask(url, route, question);
-      return asked++ > 0 && given.later ? given.later(status) : Promise.resolve(status);
+      if (route === "GET /ring") return Promise.resolve({ ringVersion: "", ranges: [range] });
+      if (route !== "GET /status") return members.ask(url, route, question);
+      const id = new URL(url).hostname;
+      const changes = id !== "n1" ? {} : members.requests.length === 0 ? first : last;
+      if (down.includes(id) || changes instanceof Error) return Promise.reject(DOWN);
+      return Promise.resolve({ ...healthy, id, ...changes });
     },
   };
   using seen = capturing();
@@ -144,189 +151,198 @@ Deno.test("export: standard output has only the data, and a file leaves it to th
 });
 
 Deno.test("export: it warns of members that it missed, and of a lone node that is not ready", async () => {
-  const { stdout, stderr } = await exported("-", { ids: ["n1", "n2"], ready: false });
+  const { stdout, stderr } = await exported("-", { ids: ["n1", "n2"], down: ["n2"] });
   match(stdout, /"unreachable":\["n2"\]/);
   match(
     stderr,
     /^warning: n2 was not read completely: it is down\nwarning: only writes with W of 2 or more/,
   );
-  match((await exported("-", { ready: false })).stderr, /^warning: it is claimed\n/);
+  const first = { ready: false, warnings: ["it is claimed"], warningCodes: ["claimed"] };
+  match((await exported("-", { first })).stderr, /^warning: it is claimed\n/);
 });
 
-Deno.test("export: --complete keeps the export of another cluster, and a plain one warns", () =>
-  withDirectory(async (directory) => {
-    const [out, flags] = [`${directory}/file`, { complete: true }];
-    for (const _ of [1, 2]) equal((await exported(out, { flags, clusterId: "old" })).stderr, "");
-    const earlier = await Deno.readTextFile(out);
-    await rejects(exported(out, { flags, clusterId: "new" }), /id old, and this one has new/);
-    equal(await Deno.readTextFile(out), earlier);
-    match((await exported(out, { clusterId: "new" })).stderr, /^warning: .* was an export of/);
-  }));
+const MISSING = [{ id: "n4", dataId: "a" }, { id: "n5", dataId: "b" }];
+const withN5Down = (given: Case): Case => ({ ids: FIVE, down: ["n5"], ...given });
+const ofN4 = (page: ReturnType<Script>): Script => ({ id }) => id === "n4" ? page : undefined;
+
+/** The states in which an export may lack acknowledged writes, each with the cause that it names. */
+const NOT_WHOLE: Record<string, [Case, RegExp]> = {
+  "W members are down": [{ ids: FIVE, down: ["n4", "n5"] }, /only on n4 and n5/],
+  "one member has W=1": [withN5Down({ first: { config: { ...CONFIG, w: 1 } } }), /only on n5/],
+  "a second member fails half-way": [
+    withN5Down({
+      pages: ({ id, from }) => {
+        if (from === at("0")) return { end: at("8") };
+        return id === "n4" ? { failure: DOWN } : undefined;
+      },
+    }),
+    /only on n4 and n5/,
+  ],
+  "a second member is refilled": [withN5Down({ pages: ofN4({ recovering: true }) }), /n4 and n5/],
+  "a second member has a damaged record": [
+    withN5Down({ pages: ofN4({ damaged: [{ position: at("1"), key: "1" }] }) }),
+    /only on n4 and n5/,
+  ],
+  "a disk was refilled without the member that is down": [
+    withN5Down({ first: recovery({ unchecked: ["n1"] }) }),
+    /only on n1 and n5/,
+  ],
+  "the ranges of a removed member are not copied yet": [
+    withN5Down({ owners: ["n1", "n5", "n6"] }),
+    /only on n5 and n6/,
+  ],
+  "a range is in doubt": [{ first: recovery({ doubtful: [at("0")] }) }, /a loss is possible/],
+  "a range is lost": [{ first: recovery({ neverComplete: [at("0")] }) }, /a loss is possible/],
+  "disks go missing meanwhile": [{ last: recovery({ missing: MISSING }) }, /a loss is possible/],
+  "disks return meanwhile": [
+    { first: recovery({ missing: MISSING }), last: {} },
+    /a loss is possible/,
+  ],
+  "a record is lost meanwhile": [{ last: { warningCodes: ["record-lost"] } }, /were given up/],
+  "the cluster is restored meanwhile": [
+    { last: { restore: { name: "r", era: 1e15 } } },
+    /restored during the export/,
+  ],
+};
+
+for (const [state, [given, cause]] of Object.entries(NOT_WHOLE)) {
+  Deno.test(`export: it needs --partial if ${state}`, () =>
+    withDirectory(async (directory) => {
+      const out = `${directory}/file`;
+      await rejects(exported(out, given), { kind: "failed", message: cause });
+      await rejects(exported(out, { ...given, flags: { complete: true } }), { kind: "failed" });
+      deepEqual(namesIn(directory), []);
+      match((await exported(out, { ...given, flags: { partial: true } })).stderr, cause);
+      deepEqual(namesIn(directory), ["file"]);
+    }));
+}
+
+Deno.test("export: it is whole with fewer than W disks unread, or without a last status", async () => {
+  const cases: Case[] = [
+    withN5Down({ first: recovery({ unchecked: ["n5"] }) }),
+    { ids: FIVE, owners: ["n1", "n2", "n6"], flags: { complete: true } },
+    { last: DOWN, flags: { complete: true } },
+  ];
+  for (const given of cases) match((await exported("-", given)).stdout, /"end":true,"keys":1,/);
+});
 
 Deno.test("export: --complete fails without a member, or for a node that another cluster claims", () =>
   withDirectory(async (directory) => {
     const [out, flags] = [`${directory}/file`, { complete: true }];
-    await exported(out, { flags });
-    const earlier = await Deno.readTextFile(out);
-    await rejects(exported(out, { flags, ids: ["n1", "n2"] }), {
+    await rejects(exported(out, { flags, ids: ["n1", "n2"], down: ["n2"] }), {
       kind: "failed",
       message: "the export would not be complete: n2 was not read completely: it is down",
     });
-    await rejects(exported(out, { flags, ready: false, claimed: true }), /complete: n1 is claimed/);
-    deepEqual([namesIn(directory), await Deno.readTextFile(out)], [["file"], earlier]);
+    const first = { ready: false, claimed: true };
+    await rejects(exported(out, { flags, first }), /complete: n1 is claimed/);
+    deepEqual(namesIn(directory), []);
   }));
 
-Deno.test("export: --complete keeps the earlier file if a record is lost meanwhile", () =>
+Deno.test("export: it replaces no file and no link, and says so before it asks a node", () =>
   withDirectory(async (directory) => {
-    const [out, flags] = [`${directory}/file`, { complete: true }];
-    const later = (status) => Promise.resolve({ ...status, warningCodes: ["record-lost"] });
-    match((await exported(out, { flags, later })).stderr, /^warning: damaged records were given/);
-    const earlier = await Deno.readTextFile(out);
-    await rejects(exported(out, { flags, later }), /given up, and .* may have writes/);
-    deepEqual([namesIn(directory), await Deno.readTextFile(out)], [["file"], earlier]);
-    equal((await exported(out, { flags, later: () => Promise.reject(DOWN) })).stderr, "");
+    const path = (name: string) => `${directory}/${name}`;
+    await Deno.writeTextFile(path("table"), "name,city");
+    await Deno.writeTextFile(path("empty"), "");
+    await Deno.symlink(path("table"), path("link"));
+    await Deno.symlink(path("nothing"), path("dangling"));
+    const names = namesIn(directory).sort();
+    for (const name of names) {
+      const refusal = { kind: "refused", message: /exists, and an export replaces no file/ };
+      await rejects(exported(path(name), { hasSecret: false }), refusal, name);
+    }
+    for (const out of [path("table/"), path("nothing/"), ""]) {
+      await rejects(exported(out, { hasSecret: false }), { kind: "refused" }, out);
+    }
+    deepEqual(namesIn(directory).sort(), names);
+    equal(await Deno.readTextFile(path("link")), "name,city");
   }));
 
-Deno.test("export: a restore while it runs is told, and keeps the earlier file", () =>
+for (const hasLinks of [true, false]) {
+  const system = `a file system ${hasLinks ? "with" : "without"} hard links`;
+  const linking = () =>
+    replacing(Deno, "link", hasLinks ? Deno.link : () => Promise.reject(new Error("unsupported")));
+
+  Deno.test(`export: a file that appears meanwhile stays, on ${system}`, () =>
+    withDirectory(async (directory) => {
+      using _seen = capturing();
+      using _link = linking();
+      const out = `${directory}/file`;
+      const overtaken = writeOutput(out, async (write) => {
+        await write("slow");
+        await writeOutput(out, (write) => write("quick"));
+      });
+      await rejects(overtaken, { kind: "refused", message: /exists/ });
+      deepEqual([namesIn(directory), await Deno.readTextFile(out)], [["file"], "quick"]);
+    }));
+
+  Deno.test(`export: those of one instant each get a dated file, on ${system}`, () =>
+    withDirectory(async (directory) => {
+      using _seen = capturing();
+      using _link = linking();
+      using _clock = replacing(Date, "now", () => Date.parse("2027-03-04T09:12:30Z"));
+      const outs = [`${directory}/`, `${directory}/`, directory];
+      const written = await Promise.all(
+        outs.map((out, i) => writeOutput(out, (write) => write(`${i}`))),
+      );
+      deepEqual(written.map(({ path }) => Deno.readTextFileSync(path)), ["0", "1", "2"]);
+      deepEqual(
+        namesIn(directory).sort(),
+        [0, 1, 2].map((ms) => `export-2027-03-04T091230.00${ms}Z.jsonl`),
+      );
+    }));
+}
+
+Deno.test("export: it names the file that it has written into a directory", () =>
   withDirectory(async (directory) => {
-    const out = `${directory}/file`;
-    const text = new ExportText();
-    const head = {
-      cluster: "c",
-      startedAt: "2001-01-01T00:00:00.000Z",
-      reapingEra: 3,
-      ...SETTINGS,
-    };
-    const earlier = text.head(head) + text.records([record("2")]) + text.end();
-    await Deno.writeTextFile(out, earlier);
-    const later = (status: object) =>
-      Promise.resolve({ ...status, restore: { name: "r", era: 1e15 } });
-    const { stdout, stderr } = await exported(out, { flags: { json: true }, later });
-    match(stderr, /^warning: the cluster was restored during the export/);
-    equal(await Deno.readTextFile(JSON.parse(stdout).kept.file), earlier);
-  }));
-
-Deno.test("export: a key that damage or a missing disk may explain keeps the earlier file", () =>
-  withDirectory(async (directory) => {
-    const out = `${directory}/file`;
-    const text = new ExportText();
-    // The file is so old that a delete and its reaping could explain why key 2 is gone.
-    const head = { cluster: "c", startedAt: "2001-01-01T00:00:00.000Z", ...SETTINGS };
-    const earlier = text.head(head) + text.records([record("2")]) + text.end();
-    const keptBy = async (given: Case) => {
-      await Deno.writeTextFile(out, earlier);
-      const { stdout } = await exported(out, { ...given, flags: { json: true, partial: true } });
-      const { kept } = JSON.parse(stdout);
-      return kept && await Deno.readTextFile(kept.file);
-    };
-    const reporting = (fields: object): Case => ({
-      later: (status) => Promise.resolve({ ...status, ...fields }),
-    });
-    const damaged = [{ position: record("2").position, key: "2" }];
-    equal(await keptBy({}), undefined);
-    equal(await keptBy({ damaged }), earlier);
-    // With W=2, a write may be on only the two members that are down.
-    equal(await keptBy({ ids: ["n1", "n2"] }), undefined);
-    equal(await keptBy({ ids: ["n1", "n2", "n3"] }), earlier);
-    equal(await keptBy(reporting({ warningCodes: ["record-lost"] })), earlier);
-    equal(await keptBy(reporting({ recovery: { doubtful: { ranges: 1 } } })), earlier);
-    // The file that the export has just written lacks the key too, so nothing more is kept.
-    const again = await exported(out, { damaged, flags: { json: true, partial: true } });
-    equal(JSON.parse(again.stdout).kept, undefined);
-
-    await Deno.writeTextFile(out, earlier);
-    match((await exported(out, { damaged, flags: { partial: true } })).stderr, /with --key/);
-
-    // No reaping explains why a recent file has more keys, but members that are down do.
-    const recent = new ExportText();
-    const recentHead = recent.head({ ...head, startedAt: new Date().toISOString() });
-    await Deno.writeTextFile(
-      out,
-      recentHead + recent.records([record("1"), record("2")]) + recent.end(),
-    );
-    const { stderr } = await exported(out, {
-      ids: ["n1", "n2", "n3"],
-      later: (status) => Promise.resolve({ ...status, config: { tombstoneGraceMs: 86_400_000 } }),
-    });
-    match(stderr, /writes or deletes of 1 key that this export lacks, perhaps through/);
-  }));
-
-Deno.test("export: a compressed file is kept whenever the new export may lack keys", () =>
-  withDirectory(async (directory) => {
-    const out = `${directory}/file`;
-    const earlier = gzipSync("an export");
-    const keptBy = async (given: Case) => {
-      await Deno.writeFile(out, earlier);
-      const { stdout } = await exported(out, { ...given, flags: { json: true, partial: true } });
-      const { kept } = JSON.parse(stdout);
-      return kept && gunzipSync(await Deno.readFile(kept.file)).toString();
-    };
-    equal(await keptBy({}), undefined);
-    equal(await keptBy({ damaged: [{ position: record("2").position, key: "2" }] }), "an export");
-    const lowerRanges = [{ start: record("0").position, end: record("2").position }];
-    equal(await keptBy({ complete: lowerRanges }), "an export");
-    equal(await keptBy({ ids: ["n1", "n2", "n3"] }), "an export");
-  }));
-
-Deno.test("export: it warns when it replaces a file that it cannot compare", () =>
-  withDirectory(async (directory) => {
-    const out = `${directory}/file`;
-    const isWarned = async () =>
-      /could not be read as an export/.test((await exported(out)).stderr);
-    equal(await isWarned(), false, "no file");
-    equal(await isWarned(), false, "an export");
-    await Deno.writeTextFile(out, "");
-    equal(await isWarned(), false, "an empty file");
-    await Deno.writeFile(out, gzipSync("an export"));
-    equal(await isWarned(), true, "a compressed file");
+    const { stdout } = await exported(`${directory}/`);
+    equal(stdout, `Exported 1 key to ${directory}/${namesIn(directory)}.\n`);
+    const { file } = JSON.parse((await exported(directory, { flags: { json: true } })).stdout);
+    match(await Deno.readTextFile(file), /"end":true/);
+    equal(namesIn(directory).length, 2);
   }));
 
 Deno.test("export: a file is private, and is synced before and after it gets its name", () =>
   withDirectory(async (directory) => {
     using _seen = capturing();
-    const [out, link] = [`${directory}/file`, `${directory}/link`];
-    await Deno.writeTextFile(out, "earlier");
-    await Deno.symlink(out, link);
+    const out = `${directory}/file`;
     const steps: string[] = [];
     const { sync, close } = Deno.FsFile.prototype;
     using _sync = replacing(Deno.FsFile.prototype, "sync", function (this: Deno.FsFile) {
-      steps.push(
-        `sync of a ${this.statSync().isFile ? "file" : "directory"}: ${Deno.readTextFileSync(out)}`,
-      );
+      const kind = this.statSync().isFile ? "file" : "directory";
+      steps.push(`sync of a ${kind}, ${fs.existsSync(out) ? "named" : "unnamed"}`);
       return sync.call(this);
     });
     using _close = replacing(Deno.FsFile.prototype, "close", function (this: Deno.FsFile) {
       steps.push("close");
       close.call(this);
     });
-    await writeOutput(link, (write) => write("later"));
-    const [file, name] = ["sync of a file: earlier", "sync of a directory: later"];
+    await writeOutput(out, (write) => write("data"));
+    const [file, name] = ["sync of a file, unnamed", "sync of a directory, named"];
     // The last file to be closed is the lock.
     deepEqual(steps, [file, "close", name, "close", "close"]);
-    deepEqual([Deno.statSync(out).mode! & 0o777, Deno.lstatSync(link).isSymlink], [0o600, true]);
+    deepEqual([Deno.statSync(out).mode! & 0o777, namesIn(directory)], [0o600, ["file"]]);
   }));
 
-Deno.test("export: a failure or Ctrl-C leaves the earlier file, and nothing else", () =>
+Deno.test("export: a failure or Ctrl-C leaves nothing", () =>
   withDirectory(async (directory) => {
     using seen = capturing();
     const out = `${directory}/file`;
-    await Deno.writeTextFile(out, "earlier");
     const failing = writeOutput(out, (write) => write("half").then(() => Promise.reject(DOWN)));
     await rejects(failing, /it is down/);
-    deepEqual(namesIn(directory), ["file"]);
+    deepEqual(namesIn(directory), []);
     const idle = seen.interrupt = () => {};
     const interrupted = writeOutput(out, async () => {
-      match(namesIn(directory).sort().join(), /^file,(file\.\w{8}\.partial),\1\.lock$/);
+      match(namesIn(directory).sort().join(), /^(file\.\w{8}\.partial),\1\.lock$/);
       notEqual(seen.interrupt, idle);
       seen.interrupt();
       equal(await seen.exit.promise, 130);
-      deepEqual(namesIn(directory), ["file"]);
+      deepEqual(namesIn(directory), []);
     });
     await rejects(interrupted, {
       kind: "failed",
       message: `cannot write ${out}: No such file or directory`,
     });
-    equal(await Deno.readTextFile(out), "earlier");
+    deepEqual(namesIn(directory), []);
   }));
 
 Deno.test("export: the next one removes the file of a killed export, and of no other", () =>
@@ -345,7 +361,7 @@ Deno.test("export: the next one removes the file of a killed export, and of no o
       for await (const _ of child.stdout) break;
       return child;
     };
-    await using running = await begin("tuesday");
+    await using running = await begin("wednesday");
     await using killed = await begin("monday");
     killed.kill("SIGKILL");
     await Promise.all([killed.status, killed.stdin.close()]);
@@ -357,7 +373,7 @@ Deno.test("export: the next one removes the file of a killed export, and of no o
     await writeOutput(`${directory}/tuesday`, (write) => write("whole"));
     await running.stdin.close();
     ok((await running.status).success);
-    deepEqual(namesIn(directory).sort(), [usersOwn, "tuesday", unlocked]);
+    deepEqual(namesIn(directory).sort(), [usersOwn, "tuesday", unlocked, "wednesday"]);
     const warnings = seen.stderr.trim().split("\n");
     equal(warnings.length, 2);
     match(warnings[0], /^warning: removed .*monday\.\w{8}\.partial, which a killed export left/);

@@ -14,7 +14,6 @@ import { RECORD_BYTES_MAX } from "../../../nodes/storage/storage.ts";
 
 const FORMAT = "dynamo-export";
 const VERSION = 1;
-const HEAD_BYTES_MAX = 4_096;
 /**
  * An input whose head line has not ended within this many bytes is refused: it is no export, and
  * may be endless.
@@ -98,21 +97,6 @@ export class ExportText {
     const text = objects.map((each) => `${jsonLine(each)}\n`).join("");
     this.hash.update(text);
     return text;
-  }
-}
-
-/** Returns the head line of the export at `path`, or undefined if no export is there. */
-export async function headAt(path: string): Promise<Head | undefined> {
-  try {
-    // Only a plain file is read. Reading a pipe or a device would consume its data, or never end.
-    if (!(await Deno.stat(path)).isFile) return undefined;
-    using file = await Deno.open(path);
-    const start = new Uint8Array(HEAD_BYTES_MAX);
-    await file.read(start);
-    const [line = ""] = new TextDecoder("utf-8", { ignoreBOM: true }).decode(start).split("\n");
-    return HEAD.parse(JSON.parse(line.trim()));
-  } catch {
-    return undefined;
   }
 }
 

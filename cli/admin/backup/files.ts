@@ -4,7 +4,7 @@
  */
 import fs from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, sep } from "node:path";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { reserveScratch, type Scratch, sweepScratch } from "../../../nodes/system/scratch.ts";
 import { EXIT_INTERRUPTED, onInterrupt } from "../../interrupts.ts";
@@ -22,19 +22,12 @@ type Source = Pick<Deno.FsFile, "read">;
 export function streamsInto(path: string): { stdout: boolean; stderr: boolean } {
   const output = identityOf(() => {
     if (path === "-") return fs.fstatSync(1);
-    // A plain file is replaced by a new file, so no open stream can lead to the output.
+    // A plain file is never written to, even if a stream leads to it.
     return fs.lstatSync(path).isFile() ? null : fs.statSync(path);
   });
   const leadsThere = (fd: number) =>
     output !== null && output === identityOf(() => fs.fstatSync(fd));
   return { stdout: path === "-" || leadsThere(1), stderr: leadsThere(2) };
-}
-
-/**
- * Returns the device and inode of the file at `path`, which change when another file replaces it.
- */
-export function identityAt(path: string): string | null {
-  return identityOf(() => fs.statSync(path));
 }
 
 /** Returns "device:inode", or null if the file is missing or the system has no inode numbers. */
@@ -48,32 +41,57 @@ function identityOf(stat: () => fs.Stats | null): string | null {
 }
 
 /**
- * Opens the output at `path`, and lets `produce` write to it. A file is written under a temporary
- * name and renamed at the end, so a failure leaves an earlier file untouched. If the earlier file
- * is not empty, `beforeReplacing` is called just before the rename, with the real paths of the
- * earlier file and of the finished new file.
+ * Returns the kind of output that `out` names. Throws if the export would replace something, even an
+ * empty file or a link that leads nowhere, or if the directory for its file is missing.
+ */
+export function checkOutput(out: string): "stdout" | "stderr" | "pipe" | "directory" | "file" {
+  const { stdout, stderr } = streamsInto(out);
+  if (stdout || stderr) return stdout ? "stdout" : "stderr";
+  if (out === "") throw new ClusterError("refused", "--out must name a file or a directory");
+  const found = fs.existsSync(out) ? Deno.statSync(out) : null;
+  if (found?.isFile === false) return found.isDirectory ? "directory" : "pipe";
+  const directory = out.endsWith("/") || out.endsWith(sep) ? out : `${dirname(out)}${sep}`;
+  try {
+    Deno.statSync(directory);
+    if (fs.lstatSync(out, { throwIfNoEntry: false }) === undefined) return "file";
+  } catch (error) {
+    failing(`cannot write ${out}`, "refused")(error as Error);
+  }
+  throw taken(out);
+}
+
+function taken(path: string): ClusterError {
+  return new ClusterError(
+    "refused",
+    `${path} exists, and an export replaces no file. Name a new file, or a directory: ` +
+      "--out DIR/ names the file by date and time",
+  );
+}
+
+/**
+ * Opens the output `out`, and lets `produce` write to it. Returns the result of `produce`, and the
+ * path that was written. A file gets its name only once it is complete, so a failure leaves none.
  */
 export async function writeOutput<T>(
-  path: string,
+  out: string,
   produce: (write: (text: string) => Promise<void>) => Promise<T>,
-  beforeReplacing?: (earlier: string, draft: string, result: T) => Promise<void>,
-): Promise<T> {
-  const cannotOpen = failing(`cannot write ${path}`, "refused");
-  const cannotWrite = failing(`cannot write ${path === "-" ? "the output" : path}`, "failed");
+): Promise<{ path: string; result: T }> {
+  const cannotOpen = failing(`cannot write ${out}`, "refused");
+  const cannotWrite = failing(`cannot write ${out === "-" ? "the output" : out}`, "failed");
   const encoder = new TextEncoder();
   const into = (sink: Sink) =>
     produce((text) => writeBytes(sink, encoder.encode(text)).catch(cannotWrite));
-  const { stdout, stderr } = streamsInto(path);
-  if (stdout || stderr) return await into(stdout ? Deno.stdout : Deno.stderr);
-  if (await Deno.stat(path).then(({ isFile }) => !isFile, () => false)) {
-    using pipe = await Deno.open(path, { write: true }).catch(cannotOpen);
-    return await into(pipe);
+  const kind = checkOutput(out);
+  if (kind === "stdout" || kind === "stderr") return { path: out, result: await into(Deno[kind]) };
+  if (kind === "pipe") {
+    using pipe = await Deno.open(out, { write: true }).catch(cannotOpen);
+    return { path: out, result: await into(pipe) };
   }
-  const target = await Deno.realPath(path).catch(() => path);
-  removeUnfinished(target);
-  using draft = temporary(await Promise.try(reserveScratch, target, "partial").catch(cannotOpen));
-  const partial = draft.path;
-  const file = await Deno.open(partial, { write: true, createNew: true, mode: 0o600 })
+  let timeMs = Date.now();
+  let path = kind === "file" ? out : datedPath(out, timeMs);
+  removeUnfinished(path);
+  using draft = temporary(await Promise.try(reserveScratch, path, "partial").catch(cannotOpen));
+  const file = await Deno.open(draft.path, { write: true, createNew: true, mode: 0o600 })
     .catch(cannotOpen);
   let result: T;
   try {
@@ -82,37 +100,40 @@ export async function writeOutput<T>(
   } finally {
     file.close();
   }
-  if (await Deno.stat(target).then(({ size }) => size > 0, () => false)) {
-    await beforeReplacing?.(await Deno.realPath(target).catch(cannotWrite), partial, result);
+  while (!await giveName(draft.path, path).catch(cannotWrite)) {
+    if (kind === "file") throw taken(out);
+    path = datedPath(out, ++timeMs);
   }
-  await Deno.rename(partial, target).catch(cannotWrite);
-  await syncName(target);
-  return result;
+  await syncName(path);
+  return { path, result };
 }
 
-/** Gives the file a durable second name that no other file has, and returns that name. */
-export async function keepFile(path: string): Promise<string> {
-  const name = `${path}.replaced-${new Date().toISOString().replaceAll(":", "-")}`;
-  let kept = name;
-  // A clock that was set back can produce the same name twice, so a number is appended if needed.
-  for (let i = 2; fs.existsSync(kept); i++) kept = `${name}-${i}`;
-  await Deno.link(path, kept).catch((error) => {
-    if (error instanceof Deno.errors.AlreadyExists) throw error;
-    // The file is renamed instead, as some file systems have no hard links.
-    return Deno.rename(path, kept);
-  }).catch(failing(`cannot keep the earlier ${path}`, "failed"));
-  await syncName(kept);
-  return kept;
+/** Returns a path whose name sorts by time. The name has no colon, which Windows forbids. */
+function datedPath(directory: string, timeMs: number): string {
+  const name = `export-${new Date(timeMs).toISOString().replaceAll(":", "")}.jsonl`;
+  // `join` would drop a `..` together with a link before it, and so name another directory.
+  return directory.endsWith("/") ? directory + name : directory + sep + name;
 }
 
 /**
- * Returns the paths under which {@link keepFile} has kept earlier files at `path`, oldest first.
- * The list is empty if the directory cannot be listed.
+ * Gives the file at `draft` the name `path`, and returns false if that name is taken. Unlike a
+ * rename, a hard link never replaces a file.
  */
-export async function keptFilesOf(path: string): Promise<string[]> {
-  const names = await fs.promises.readdir(dirname(path)).catch(() => []);
-  return names.map((name) => join(dirname(path), name))
-    .filter((file) => file.startsWith(`${path}.replaced-`)).sort();
+async function giveName(draft: string, path: string): Promise<boolean> {
+  try {
+    await Deno.link(draft, path).catch(async () => {
+      // Some file systems have no hard links. There, an empty file takes the name first.
+      await Deno.writeFile(path, new Uint8Array(), { createNew: true });
+      await Deno.rename(draft, path).catch(async (error) => {
+        await Deno.remove(path);
+        throw error;
+      });
+    });
+    return true;
+  } catch (error) {
+    if (error instanceof Deno.errors.AlreadyExists) return false;
+    throw error;
+  }
 }
 
 /**

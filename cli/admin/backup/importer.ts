@@ -9,6 +9,7 @@
 import { withEntry } from "../../../lib/dynamo/versions/clock.ts";
 import {
   contextOf,
+  sameDot,
   type Siblings,
   valuesOf,
   type Version,
@@ -16,7 +17,6 @@ import {
   type VersionMode,
 } from "../../../lib/dynamo/versions/versions.ts";
 import { type KeyVersions, withDigests } from "../../../nodes/backup/messages.ts";
-import { isAmong } from "./differences.ts";
 import type { Copies, OwnerClient } from "./owner_client.ts";
 
 export interface ImportOptions {
@@ -119,4 +119,12 @@ export class Importer {
 function contentOf(siblings: Siblings): string {
   return valuesOf(siblings).map(({ value, contentType }) => `${value} ${contentType}`).sort()
     .join("\n");
+}
+
+/**
+ * True if `others` contains the version, judged by its dot and timestamp. Clocks are not compared,
+ * because a cluster shortens and advances the clocks of versions that it keeps.
+ */
+function isAmong({ dot, stampUs }: Version, others: Siblings): boolean {
+  return others.some((other) => sameDot(other.dot, dot) && other.stampUs === stampUs);
 }

@@ -39,10 +39,16 @@ export class RangeChoice {
   readonly counts = { skipped: 0, skippedInDoubt: 0, undecidedRanges: 0 };
   private readonly chosen: ReadonlySet<Position>;
   private readonly doubtful: ReadonlySet<Position>;
+  private readonly areDisksMissing: boolean;
 
   /** `isOutdated` is true if the cluster may have reaped deletes that are newer than the file. */
-  constructor(private readonly view: ClusterView, asker: Asker, isOutdated: boolean) {
+  constructor(
+    private readonly view: ClusterView,
+    asker: Asker,
+    private readonly isOutdated: boolean,
+  ) {
     const situation = new Situation(view, asker);
+    this.areDisksMissing = situation.losses.missing.length > 0;
     this.doubtful = new Set(situation.losses.doubtful.starts);
     this.chosen = new Set([...situation.losses.lost.starts, ...isOutdated ? [] : this.doubtful]);
     // A range can come into doubt only if at least two owners' disks may be missing, and can be
@@ -73,13 +79,16 @@ export class RangeChoice {
     const { skipped, skippedInDoubt, undecidedRanges } = this.counts;
     const advice =
       "If keys are missing, choose them with --key or --prefix in place of --only-lost.";
+    const withoutRanges = this.areDisksMissing
+      ? "No range is lost or in doubt, but the missing disks may have had writes of any key. " +
+        (this.isOutdated ? advice : "Import this file without --only-lost.")
+      : `No range is lost or in doubt; an accepted loss does not count. ${advice}`;
     return [
       `Skipped ${plural(skipped, "key")}.`,
       skippedInDoubt > 0 &&
       `That includes ${plural(skippedInDoubt, "key")} of ranges in doubt, whose owners may have ` +
         `forgotten deletes that are newer than the file. ${advice}`,
-      this.chosen.size + this.doubtful.size + undecidedRanges === 0 &&
-      `No range is lost or in doubt; an accepted loss does not count. ${advice}`,
+      this.chosen.size + this.doubtful.size + undecidedRanges === 0 && withoutRanges,
       undecidedRanges > 0 &&
       `The import is incomplete: ${plural(undecidedRanges, "range")} cannot be judged while ` +
         "owners are down or copying. Run it again when that has ended, and before accept-loss.",

@@ -48,3 +48,10 @@ Deno.test("--only-lost: it tells of ranges that cannot be judged yet", () => {
   equal(undecidedRanges, 1);
   match(notes, /^Skipped 4 keys\. The import is incomplete/);
 });
+
+Deno.test("--only-lost: a possible loss has no ranges, so it says how to import the keys", () => {
+  const possible = { n1: { missing: [{ id: "n1", dataId: "a" }, { id: "n4", dataId: "b" }] } };
+  deepEqual(chosen(possible).keys, []);
+  match(chosen(possible).notes, /writes of any key\. Import this file without --only-lost/);
+  match(chosen(possible, true).notes, /writes of any key\. If keys are missing, choose them/);
+});

@@ -2,12 +2,8 @@
 import { isChecked, type RestoreReport } from "../../../lib/health/restores.ts";
 import type { Head } from "./file_format.ts";
 
-/**
- * A cluster's past as a member or a store reports it: its id, its era and its last restore.
- */
-export interface MemberHistory {
-  readonly clusterId?: string | undefined;
-  readonly reapingEra: number;
+/** A cluster's past as a member reports it. */
+interface MemberHistory {
   readonly restore?: RestoreReport | undefined;
 }
 
@@ -19,27 +15,21 @@ export function restoreMark(restore: RestoreReport | undefined): Head["restore"]
   return restore?.at === undefined ? undefined : { name: restore.name, at: restore.at };
 }
 
-/**
- * True if the cluster was restored after an export that was made in `era`. An export without an era
- * comes from a release that had no restores, so it predates every restore.
- */
-export function wasRestoredSince(
-  era: number | undefined,
-  members: readonly MemberHistory[],
-): boolean {
-  return members.some(({ restore }) => restore !== undefined && restore.era > (era ?? 0));
+/** True if the cluster was restored after it was in `era`. */
+export function wasRestoredSince(era: number, members: readonly MemberHistory[]): boolean {
+  return members.some(({ restore }) => restore !== undefined && restore.era > era);
 }
 
 /**
  * Returns the time of the oldest snapshot in the last restore, or undefined unless every snapshot
  * had a time.
  */
-export function snapshotsTimeOf(members: readonly MemberHistory[]): string | undefined {
+function snapshotsTimeOf(members: readonly MemberHistory[]): string | undefined {
   return members.flatMap(({ restore }) => restore && isChecked(restore) ? restore.disks ?? [] : [])
     .flatMap(({ lastRanAt }) => lastRanAt ?? []).sort()[0];
 }
 
-export interface AbandonedRestore {
+interface AbandonedRestore {
   readonly name: string;
   readonly at: string;
   /**
