@@ -236,9 +236,9 @@ const warnsOf = (code: string, ...paths: string[]) => ({
 Deno.test("health: a step names the files that it means, quoted for the shell", () => {
   const n1 = { ...warnsOf("outdated-store", "/my disk/db.1", "/d/db.2"), storeFile: "/d/db" };
   const next = stepOf("outdated-store", { n1, n2: { warningCodes: ["outdated-store"] } });
-  match(next, /--store '\/my disk\/db\.1' --out n1-db\.1\.jsonl` on n1/);
-  match(next, /--store \/d\/db\.2 --out n1-db\.2\.jsonl` on n1/);
-  match(next, /--store FILE --out n2\.jsonl` \(FILE is the file that the warning of n2 names/);
+  match(next, /--store '\/my disk\/db\.1' [^`]* \| [^`]* import --key KEY --in -` on n1/);
+  match(next, /--store \/d\/db\.2 [^`]*` on n1/);
+  match(next, /--store FILE [^`]*` \(FILE is the file that the warning of n2 names/);
   doesNotMatch(next, /--kv|--only-lost/);
   for (const code of ["store-set-aside", "certificate-expiring"]) {
     match(stepOf(code, { n1: warnsOf(code, "/a b") }), /`'\/a b'` on n1/);
@@ -259,8 +259,8 @@ Deno.test("health: older data fills only what is lost, and a missing disk is mer
     n4: lacking("b"),
   });
   match(next, /`\/d\/db` on n2/);
-  match(next, /import --in disk\.jsonl`/);
-  match(next, /--store \/d\/old .*import --only-lost --in n3-old\.jsonl`/);
+  match(next, /--store FILE --partial --out - \| [^`]* import --in -`/);
+  match(next, /--store \/d\/old [^`]*import --only-lost --in -`/);
   match(next, /last export.*import --only-lost --in FILE`/);
   doesNotMatch(next, /its --kv/);
 });

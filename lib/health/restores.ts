@@ -6,7 +6,7 @@ import type { Restored } from "../dynamo/membership/membership_state.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { formatDuration, formatSpan, listed } from "../text/format.ts";
-import { clauseAbout, sentences, type Situation } from "./situation.ts";
+import { clauseAbout, SAVE_KEYS, sentences, type Situation } from "./situation.ts";
 import type { Warning } from "./warnings.ts";
 
 /** A restore as `/status` reports it. Times are in ISO 8601. */
@@ -158,13 +158,12 @@ export function reuseWarning(name: string): Warning {
  * disk. `admin` formats a command. `at` is the time of the failed restore, if that is known.
  */
 export function restoreAgain(admin: (words: string) => string, at: string | undefined): string {
-  const file = "before-restore.jsonl";
   return sentences(
-    `To restore again, first save the present keys with ${admin(`export --out ${file}`)} if you`,
+    `To restore again, first save the present keys with ${admin(SAVE_KEYS)} if you`,
     "need the writes since. Stop all nodes. Put a fresh copy of its snapshot on every volume, all",
     "from one backup: the present disks have been merged, so keep none of them. Start every node",
-    "with --restored and a name that was never used. Then bring the saved writes back with",
-    `${admin(`import --in ${file} --since ${at ?? "TIME"}`)}.`,
+    "with --restored and a name that was never used. Then bring the writes back from the saved file with",
+    `${admin(`import --in FILE --since ${at ?? "TIME"}`)}.`,
     at === undefined &&
       "For TIME, give the time at which you started the nodes on their present disks.",
     "Without --since, the import would repeat the wrong merge.",

@@ -9,7 +9,14 @@ import { formatRanges, listed } from "../text/format.ts";
 import { isHealthy } from "./findings.ts";
 import { type ClusterView, type RangeView, shareOf } from "./health.ts";
 import { startsOf } from "./losses.ts";
-import { type Asker, clauseAbout, sentences, Situation, storeExport } from "./situation.ts";
+import {
+  type Asker,
+  clauseAbout,
+  SAVE_KEYS,
+  sentences,
+  Situation,
+  storeExport,
+} from "./situation.ts";
 
 interface Change {
   readonly act: MembershipAct["kind"];
@@ -57,7 +64,7 @@ function destructionRisk(situation: Situation, goes: NodeId, { lost }: Change): 
       : `this destroys all keys of ${formatRanges(lost)}, of which ${goes} is the last owner, ` +
         "and can destroy the latest writes of its other ranges.",
     `If ${goes} can still start on its disk, do that instead, as it cannot once it is removed.`,
-    `Otherwise first save what can be read of that disk, with ${storeExport(`${goes}.jsonl`)}`,
+    `Otherwise first save what can be read of that disk, with \`${storeExport("./")}\``,
     "(FILE is its --kv)",
   );
 }
@@ -90,7 +97,7 @@ export function overwriteAdvice(view: ClusterView, asker: Asker, isOfStore: bool
   const stays = "Those changes are newer than the file, and stay.";
   if (isOfStore || !isHealthy(view, asker)) return stays;
   return `${stays} Only if they were a mistake, save them with ` +
-    `${new Situation(view, asker).admin("export --out before-restore.jsonl")}, choose the ` +
+    `${new Situation(view, asker).admin(SAVE_KEYS)}, choose the ` +
     "keys with --key or --prefix, and add --overwrite. That brings deleted keys back, and " +
     "destroys the newer values of all chosen keys.";
 }

@@ -173,12 +173,27 @@ export class Situation {
    * `at`, or by default a member that is well.
    */
   admin(words: string, at?: NodeId): string {
+    return `\`${this.command(words, at)}\``;
+  }
+
+  /**
+   * Returns the pipe that imports all that can be read of a stopped node's store, or without `store`
+   * of the cluster itself. It leaves no file, so it can be repeated.
+   */
+  exportAndImport(store?: string, ...choice: string[]): string {
+    const source = store === undefined
+      ? this.command("export --partial --out -")
+      : storeExport("-", store);
+    return `\`${source} | ${this.command(["import", ...choice, "--in -"].join(" "))}\``;
+  }
+
+  private command(words: string, at?: NodeId): string {
     const { urls, flags = [] } = this.asker;
     const [well] = [...this.membersIn(null), ...this.membersIn("recovering")];
     const answering = [...this.view.members].find(([, report]) => report !== null)?.[0];
     const url = urls?.get(at ?? well ?? answering ?? "");
     const access = url === undefined ? [] : ["--url", url, ...flags];
-    return `\`${commandLine(["admin", words, ...access.map(quoted)].join(" "))}\``;
+    return commandLine(["admin", words, ...access.map(quoted)].join(" "));
   }
 }
 
@@ -191,8 +206,14 @@ function isKnown(code: string): boolean {
 
 /** Returns the command that exports a stopped node's store. That command needs no `--url`. */
 export function storeExport(out: string, store = "FILE"): string {
-  return `\`${commandLine(`admin export --store ${quoted(store)} --out ${quoted(out)}`)}\``;
+  return commandLine(`admin export --store ${quoted(store)} --partial --out ${out}`);
 }
+
+/**
+ * The words of the export that saves a troubled cluster's keys. Its file gets a dated name, because
+ * the file of an earlier accident may still hold any fixed name.
+ */
+export const SAVE_KEYS = "export --partial --out ./";
 
 const VERBS: Readonly<Record<string, string>> = { is: "are", has: "have", refuses: "refuse" };
 

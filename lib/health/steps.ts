@@ -12,14 +12,13 @@
  */
 import { W_MIN } from "../dynamo/recovery/doubts.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
-import { quoted } from "../text/command.ts";
 import { listed, wordFor } from "../text/format.ts";
 import { areTombstonesMany } from "./backlog_words.ts";
 import { lackingIn } from "./health.ts";
 import { startsOf } from "./losses.ts";
 import { UPGRADE_STEP } from "./releases.ts";
 import { apartStep, mismatchStep, reuseStep } from "./restores.ts";
-import { sentences, type Situation, storeExport } from "./situation.ts";
+import { SAVE_KEYS, sentences, type Situation } from "./situation.ts";
 import type { WarningCode } from "./warnings.ts";
 
 /** Returns the next step for a finding about `nodes`, in words. */
@@ -78,7 +77,7 @@ const reapSooner: Step = (nodes, situation) => {
 function repairIn(situation: Situation): string {
   // A repair needs Merkle trees, and nodes without anti-entropy keep none.
   return situation.asker.config.antiEntropyIntervalMs === 0
-    ? `${situation.admin("export --out all.jsonl")} and ${situation.admin("import --in all.jsonl")}`
+    ? situation.exportAndImport()
     : situation.admin("repair");
 }
 
@@ -95,10 +94,10 @@ function unlessPaused(step: Step): Step {
 const merge: Step = ([id], situation) =>
   "Ask both clusters for their status, and keep the one with your data. To give up the one at " +
   `the address of ${id}, keep clients away from it, and save its keys with ` +
-  `${situation.admin("export --partial --out second.jsonl", id)}. Stop all its nodes, and ` +
+  `${situation.admin(SAVE_KEYS, id)}. Stop all its nodes, and ` +
   "keep their directories. Start each on the member's own disk or on an empty one, with the " +
   `other cluster's ${JOIN_FLAGS}. Once they are ready, run ` +
-  `${situation.admin("import --in second.jsonl", id)}. ` +
+  `${situation.admin("import --in FILE", id)} with the saved file. ` +
   "To keep both clusters, give this one other ports.";
 
 const startAgain: Step = (nodes, situation) => {
@@ -199,18 +198,13 @@ function awaitedMembers(situation: Situation): string[] {
   return [...new Set(named.map(({ id }) => id))].filter((id) => !refusing.includes(id));
 }
 
-/**
- * Returns the commands that export and import each outdated store of these members. Each export
- * gets its own file name, so that none overwrites another.
- */
+/** Returns the commands that merge each outdated store of these members. */
 function mergeOutdated(nodes: readonly NodeId[], situation: Situation, choice: string): string {
   return nodes.flatMap((id) => {
     const paths = situation.filesOf(id, "outdated-store");
     return (paths.length > 0 ? paths : [undefined]).map((path) => {
-      const out = path ? `${id}-${path.split(/[/\\]/).at(-1)}.jsonl` : `${id}.jsonl`;
       const where = path ? `on ${id}` : `(FILE is the file that the warning of ${id} names)`;
-      return `${storeExport(out, path)} ${where} and ` +
-        situation.admin(`import ${choice} --in ${quoted(out)}`);
+      return `${situation.exportAndImport(path ?? "FILE", choice)} ${where}`;
     });
   }).join(", then ");
 }
@@ -230,8 +224,7 @@ const bringDisksBack: Step = onceAllServe((_, situation) => {
   }
   const isLate = lacksSnapshots(situation);
   const awaited = isLate ? [] : awaitedMembers(situation);
-  const merging = `${storeExport("disk.jsonl")} (FILE is the store in it) and ` +
-    situation.admin("import --in disk.jsonl");
+  const merging = `${situation.exportAndImport("FILE")} (FILE is the store in it)`;
   const outdated = [...new Set(situation.warnings(["outdated-store"]).map(([id]) => id))];
   // An outdated store is older than the disk that a doubt waits for. It is better than nothing only
   // for a lost range.
@@ -279,7 +272,7 @@ function repairRecords(nodes: readonly NodeId[], situation: Situation): string {
   const discard = Math.min(situation.asker.config.n, situation.view.members.size) > 1
     ? `start ${oneByOne(nodes)} on an empty directory. Wait for "Healthy" after each start, and ` +
       "keep the old directory"
-    : `run ${situation.admin("export --partial --out rest.jsonl")}, and import that file into ` +
+    : `run ${situation.admin(SAVE_KEYS)}, and import the saved file into ` +
       "a new cluster. Keep the old directories";
   const repair = situation.asker.hasRepaired
     ? "If the warning stays, no other owner has a copy."
@@ -298,9 +291,10 @@ export const STEPS = {
   "store-gone": (nodes, situation) =>
     `If the file${situation.paths(nodes)} was only renamed, rename it back. Otherwise stop no ` +
     "node, as that ends the data, until " +
-    `${situation.admin("export --partial --out rescued.jsonl")} has saved the keys, and you ` +
+    `${situation.admin(SAVE_KEYS)} has saved the keys, and you ` +
     `have a copy of the secret. Then start ${oneByOne(nodes)} on an empty directory. Once ` +
-    `all members are ready, run ${situation.admin("import --in rescued.jsonl")}, and status again.`,
+    `all members are ready, run ${situation.admin("import --in FILE")} with the saved file, and ` +
+    "status again.",
   "claimed": merge,
   "other-cluster": merge,
   "displaced": merge,
@@ -396,8 +390,8 @@ export const STEPS = {
     )
   ),
   "single-copy": (_, situation) =>
-    `N cannot change. For more copies, run ${situation.admin("export --out all.jsonl")}, and ` +
-    "import that file into a new cluster.",
+    `N cannot change. For more copies, run ${situation.admin("export --out ./")}, and ` +
+    "import the saved file into a new cluster.",
   "secret-refused": (nodes) =>
     `Give ${listed(nodes)} the secret of the other members, and send SIGHUP.`,
   "settings-differ": () => "Restart the nodes that differ, one at a time, with equal flags.",

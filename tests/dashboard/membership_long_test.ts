@@ -249,10 +249,7 @@ Deno.test("a refusal and a cancelled plan leave the cluster as it is", async (t)
           await page.waitForSelector(`#plan-title:text-is('If ${id} is removed')`);
           assert.match(
             await page.innerText(".plan"),
-            new RegExp(
-              `^Warning: this can destroy acknowledged writes .* --out ${id}\\.jsonl`,
-              "m",
-            ),
+            /^Warning: this can destroy acknowledged writes .* --store FILE --partial --out \.\//m,
           );
           await page.click(`button:text-is('Commit: ${id} is removed')`);
           await page.waitForSelector(`.nodes tbody tr:has-text('${id}')`, { state: "detached" });

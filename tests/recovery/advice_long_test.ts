@@ -183,9 +183,9 @@ stories(
     async (it, next) => {
       await it.run(next, "repair");
       match(await it.run(next, "repair"), /for damaged records.*unreadable.*Next: If the warning/s);
-      await it.admin("import --in last.jsonl --dry-run");
+      await it.run(next, "import", "--dry-run");
       match((await it.backUp()).stderr, /has a damaged record/, "a dry run gives nothing up");
-      await it.run(next, "import", "last.jsonl");
+      await it.run(next, "import");
     },
   ]],
   ["such a record is read", async (it) => {
@@ -193,9 +193,9 @@ stories(
     await (await it.call("n1", "/kv/k4?r=3")).text();
   }, ["record-lost n1,n2,n3", /or run `.*import/, async (it, next, text) => {
     match(text, /1 damaged record was given up/);
-    match((await it.backUp()).stderr, /^error: damaged records were given up, and last.jsonl/);
+    match((await it.backUp()).stderr, /^error: .* damaged records were given up.* --partial/);
     match((await it.admin("key k4")).stdout, /the record of 'k4' was damaged/);
-    await it.run(next.replace("KEY", "k4"), "import", "last.jsonl");
+    await it.run(next.replace("KEY", "k4"), "import");
   }]],
   ["such a record is in no export", async (it) => {
     await it.set("n1", "latest?w=3", "value");
@@ -233,7 +233,7 @@ stories(
   ["all stores are deleted", (it) => ALL.forEach((id) => removeDisk(it, id)), rescue(ALL), [
     "ranges-in-doubt n1,n2,n3",
     /Import your last export.*\nLast, `.*accept-loss/,
-    (it, next) => it.run(next, "accept-loss", "", "--yes"),
+    (it, next) => it.run(next, "accept-loss", "--yes"),
   ]],
   [
     "a join waits for a member that is down",
@@ -386,7 +386,7 @@ const moveAway = (
   const open = await it.call(ids.slice(0, 2), "/status", { headers: { authorization: "" } });
   const { storeFile, warningFiles } = await open.json();
   deepEqual([storeFile, warningFiles], [null, []], "paths are not for everybody");
-  await it.run(next, "export");
+  await it.run(next.replaceAll("--key KEY", "--prefix k"), "export", "--dry-run");
   await it.withPaths(next, (path) => `mv ${path} "$(mktemp kept.XXXXXX)"`);
 }];
 
@@ -428,11 +428,8 @@ stories(
       for (const [key] of it.backedUp) {
         if ((await it.call("n1", `/kv/${key}`)).status === 404) absent.push(key);
       }
-      for (const id of ["n2", "n3"]) {
-        await it.run(next, `--out ${id}`);
-        await it.run(next, `--in ${id}`);
-      }
-      await it.run(next, "accept-loss", "", "--yes");
+      for (const id of ["n2", "n3"]) await it.run(next, `--store '${it.kv(id)}.outdated`);
+      await it.run(next, "accept-loss", "--yes");
       // The advice warns that deleted keys may come back, but only in the lost ranges.
       for (const [key, value] of it.backedUp.filter(([key]) => !absent.includes(key))) {
         if ((await it.call("n1", `/kv/${key}`)).ok) it.written.set(key, value);

@@ -123,7 +123,7 @@ export class AdvisedCluster {
 
   /** Runs a command line in a shell. */
   async shell(line: string): Promise<{ code: number; stdout: string; stderr: string }> {
-    const args = ["-c", line.replace(/^deno task admin/, ADMIN.map(quoted).join(" "))];
+    const args = ["-c", line.replaceAll("deno task admin", ADMIN.map(quoted).join(" "))];
     const output = await new Deno.Command("sh", { args, cwd: this.directory }).output();
     const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
     return { code: output.code, stdout: text(output.stdout), stderr: text(output.stderr) };
@@ -131,7 +131,13 @@ export class AdvisedCluster {
 
   admin = (words: string) =>
     this.shell(`deno task admin ${words} --url ${this.asked} --secret-file secret`);
-  backUp = () => this.admin("export --complete --out last.jsonl");
+  backUp = () => this.admin("export --complete --out ./");
+
+  /** The name of the latest export that has named its own file. */
+  get lastExport(): string {
+    return [...Deno.readDirSync(this.directory)].map(({ name }) => name)
+      .filter((name) => name.startsWith("export-")).sort().at(-1) ?? "";
+  }
 
   /**
    * Stops the nodes `ids`, flips a bit of the key's record on their disks, and starts them again.
@@ -145,13 +151,13 @@ export class AdvisedCluster {
   }
 
   /**
-   * Runs the first command in the advice's backticks that contains `words`. `file` replaces the
-   * placeholder of `--in FILE`.
+   * Runs the first command in the advice's backticks that contains `words`. The latest export
+   * replaces the placeholder of `--in FILE`.
    */
-  async run(advice: string, words: string, file = "", more = ""): Promise<string> {
+  async run(advice: string, words: string, more = ""): Promise<string> {
     const line = advice.split("`").find((part, i) => i % 2 === 1 && part.includes(words));
     const { code, stdout, stderr } = await this.shell(
-      `${line?.replace("--in FILE", `--in ${quoted(file)}`)} ${more}`,
+      `${line?.replace("--in FILE", `--in ${this.lastExport}`)} ${more}`,
     );
     equal(code, 0, `${line ?? words}\n${stdout}${stderr}`);
     return stdout;

@@ -158,7 +158,12 @@ Deno.test("backup: a cluster moves to another N, size and partitioning", async (
 
           await t.step("an unreachable member is named", async () => {
             await from.kill("n3");
-            const { code, out, err } = await admin(from, ["export", "--out", file, "--json"]);
+            const { code, out, err } = await admin(from, [
+              "export",
+              "--out",
+              `${file}.2`,
+              "--json",
+            ]);
             const counts = { keys: 203, liveKeys: 202, deletedKeys: 1 };
             deepEqual([code, JSON.parse(out)], [0, { ...counts, unreachable: ["n3"] }]);
             match(err, /n3 was not read completely: .* is down/);
@@ -242,18 +247,16 @@ Deno.test("backup: replicas that differ or fail", async (t) => {
       await rejects(writeAll(cluster, [record]), /1 of the 2 owners needed .*disk is full/);
     });
 
-    await t.step("a disk that is being refilled is no owner, and the last file stays", async () => {
+    await t.step("a disk that is being refilled is no owner, and no file is left", async () => {
       await cluster.kill(second);
       await cluster.wipe(first);
       await withDirectory(async (directory) => {
         const file = join(directory, "backup.jsonl");
-        await Deno.writeTextFile(file, "earlier");
         const { code, err } = await admin(cluster, ["export", "--out", file, "--timeout", "3000"]);
         equal(code, 1);
         match(err, /no reachable owner with complete data .*--partial/);
         match(err, new RegExp(`${first}: its disk is not known to be complete`));
-        equal(await Deno.readTextFile(file), "earlier");
-        equal([...Deno.readDirSync(directory)].length, 1);
+        deepEqual([...Deno.readDirSync(directory)], []);
       });
     });
   });

@@ -78,24 +78,16 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
       });
 
       await t.step(
-        "other verbs, metrics and the log tell of it, and keep an earlier export",
+        "other verbs, metrics and the log tell of it, and an export needs --partial",
         async () => {
           equal((await json(0, "repair")).doubtfulRanges, 8);
           equal((await json(0, "transfers")).doubtfulRanges, 8);
           equal((await json(0, "key", "key-0")).doubtful, true);
-          const { code, err } = await run("export", "--complete", "--out", join(volumes, "export"));
-          equal(code, 0);
-          match(err, /^warning: ranges are in doubt/m);
-          const earlier = Deno.readTextFileSync(join(volumes, "export"));
-          Deno.writeTextFileSync(
-            join(volumes, "no-id"),
-            earlier.replace(/"clusterId":"[^"]+",/, ""),
-          );
-          for (const file of ["export", "no-id"]) {
-            const again = await run("export", "--complete", "--out", join(volumes, file));
-            equal(again.code, 1, file);
-            match(again.err, /may have writes that the cluster lacks/);
-          }
+          const exporting = ["export", "--out", join(volumes, "export")];
+          const refused = await run(...exporting);
+          match(`${refused.code} ${refused.err}`, /^1 error: .* a loss is possible.* --partial/);
+          const saved = await run(...exporting, "--partial");
+          match(`${saved.code} ${saved.err}`, /^0 warning: .* a loss is possible/);
           match(
             (await json(0, "leave", "n2", "--dry-run")).warnings.join(),
             /n2 has a missing disk/,
@@ -159,7 +151,7 @@ Deno.test("ranges in doubt: two dead nodes are removed, and the loss is accepted
     await Promise.all(["n3", "n4"].map((id) => cluster.kill(id)));
     const [risk] = (await json(0, "remove", "n3", "--yes")).warnings;
     match(risk, /^this can destroy acknowledged writes in \d ranges? .* only on n3 and n4\. /);
-    match(risk, /first save .* export --store FILE --out n3\.jsonl/);
+    match(risk, /first save .* export --store FILE --partial --out \.\//);
     const { warnings } = await json(0, "remove", "n4", "--yes");
     const [, foreseen] =
       /this can destroy acknowledged writes in (\d) range/.exec(warnings.join()) ?? [];

@@ -190,7 +190,7 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
           match((await run("remove", third, "--yes")).err, /last owner .* --force/);
           const { out } = await run("remove", third, "--force", "--dry-run");
           match(out, /^Warning: this destroys all keys of \d ranges? \([\d.]+% of the ring\)/m);
-          match(out, new RegExp(`export --store FILE --out ${third}\\.jsonl`));
+          match(out, /export --store FILE --partial --out \.\//);
           const { lost } = await json(0, "remove", third, "--force", "--yes");
           equal((await json(0, "transfers", "--watch")).lostRanges, lost.ranges);
           deepEqual({ ...await read("") }, { "200": others(lostKeys), "range-lost": lostKeys });

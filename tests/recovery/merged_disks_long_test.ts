@@ -99,7 +99,7 @@ Deno.test("merged disks: a restore says what it merged", (t) =>
       await it.untilHealthy();
       rollBack();
       match(await it.run(next, "import"), /^Imported 1 key\..*Left out [1-9]\d* keys/s);
-      const whole = await it.admin("import --dry-run --in before-restore.jsonl");
+      const whole = await it.admin(`import --dry-run --in ${it.lastExport}`);
       match(whole.stderr, /the restore 'one', which the cluster has given up.* --since 20/);
       await it.compare();
       const { name, checked, disks: told } = await restoreOf(it);

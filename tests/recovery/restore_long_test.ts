@@ -190,10 +190,7 @@ Deno.test("restore: a cluster of which a part is gone", (t) =>
           "2000",
         );
         const again = await run("export", "--out", rest, "--partial", "--timeout", "500");
-        match(
-          `${again.code} ${again.err}`,
-          /^1 .* is an earlier export, which may have their keys/,
-        );
+        match(`${again.code} ${again.err}`, /^2 .* exists, and an export replaces no file/);
         const { keys, end } = await contentsOf(rest);
         deepEqual([keys, end?.missingRanges], [owned["n1"]?.sort(), missingRanges]);
         const { ranges } = JSON.parse((await call(`${url}/ring`)).text);

@@ -14,4 +14,19 @@ export interface Break {
   readonly step: string;
 }
 
-export const BREAKS: readonly Break[] = [];
+export const BREAKS: readonly Break[] = [
+  {
+    file: "docs/recovery.md",
+    shown:
+      "dynamo admin export $access --complete --out backup.jsonl   # prints roll forward with\n" +
+      "dynamo admin import $access --in backup.jsonl.replaced-*",
+    mended: "dynamo admin import $access --in backup.jsonl",
+    step: "To roll a restore forward, import the last export from before it",
+  },
+  {
+    file: "docs/recovery.md",
+    shown: "--complete --out backup.jsonl",
+    mended: "--complete --out ./ && ln -sf $(ls export-*.jsonl | tail -n 1) backup.jsonl",
+    step: "give it a directory, `--out DIR/`",
+  },
+];
