@@ -169,6 +169,14 @@ Deno.test("backup: a cluster moves to another N, size and partitioning", async (
             match(err, /n3 was not read completely: .* is down/);
           });
 
+          await t.step("W members that are down need --partial, though an owner runs", async () => {
+            await from.kill("n2");
+            const exporting = ["export", "--out", `${file}.3`];
+            const refused = await admin(from, exporting);
+            match(`${refused.code} ${refused.err}`, /^1 .* only on n2 and n3.* --partial/);
+            match((await admin(from, [...exporting, "--partial"])).out, /^Exported 203 keys/);
+          });
+
           await t.step(
             "another version mode refuses the file",
             () =>
