@@ -3,7 +3,7 @@ import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { trustingFetch } from "../../cluster/client/trust.ts";
 import { openTlsFront } from "../process/tls_front.ts";
-import { post } from "../rpc/http2/post.ts";
+import { fetchFromNode } from "../rpc/http2/fetch.ts";
 import { chainsBelow, getsRequest } from "../rpc/testing/false_server.ts";
 import { DAY_MS, makeCertificate } from "../rpc/testing/make_certificate.ts";
 import { directFetch } from "./direct_fetch.ts";
@@ -36,7 +36,7 @@ async function outcomes(tls, ca: string): Promise<string[]> {
   const host = new X509Certificate(tls.cert).subjectAltName ? "127.0.0.1" : "localhost";
   const found: string[] = [];
   try {
-    for (const send of [(url, init) => post(url, init, ca), directFetch(ca)]) {
+    for (const send of [(url, init) => fetchFromNode(url, init, ca), directFetch(ca)]) {
       const init = { method: "POST", headers: { authorization: "Bearer the-secret" } };
       found.push(
         await send(`https://${host}:${front.port.number}/`, init).then(() => "sent", String),
@@ -106,7 +106,7 @@ Deno.test("TLS: a server with an altered or copied certificate gets no request",
   const { real, forged } = chainsBelow(ours);
   const init = { method: "POST", headers: { authorization: "Bearer the-secret" } };
   const senders = {
-    "a node": (url) => post(url, init, ours.cert),
+    "a node": (url) => fetchFromNode(url, init, ours.cert),
     "a command": (url) => trustingFetch({ ca: ours.cert, isCaAdded: true })(url, init),
     "the client": (url) => directFetch(ours.cert)(url, init),
   };

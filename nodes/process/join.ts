@@ -15,7 +15,7 @@ import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
 import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
 import type { JoinAttributes } from "../host/service_options.ts";
-import { post } from "../rpc/http2/post.ts";
+import { fetchFromNode } from "../rpc/http2/fetch.ts";
 import { isWrongServer } from "../rpc/http2/request.ts";
 import { askNode, lastCallMs, OneShotCallError } from "../rpc/one_shot_call.ts";
 import { askCluster } from "./ask_peers.ts";
@@ -135,7 +135,7 @@ async function planAndCommit(
   };
   let isServerWrong = false;
   const send: Fetch = (url, init) =>
-    post(url, init, ca).catch((error) => {
+    fetchFromNode(url, init, ca).catch((error) => {
       isServerWrong = isWrongServer(error);
       throw error;
     });

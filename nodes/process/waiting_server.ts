@@ -10,7 +10,7 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
 import { problem } from "../http/problems.ts";
 import { plainMessage } from "../rpc/attachments.ts";
-import { post } from "../rpc/http2/post.ts";
+import { fetchFromNode } from "../rpc/http2/fetch.ts";
 import { slowestConnectionMs } from "../rpc/http2/steps.ts";
 import {
   ENVELOPE_HEADER,
@@ -177,7 +177,7 @@ async function passInitTo(
 ): Promise<InitOutcome> {
   const request = { secret, timeoutMs: CHANGE_TIMEOUT_MS };
   try {
-    return await askRoute(url, "POST /init", request, (to, init) => post(to, init, ca));
+    return await askRoute(url, "POST /init", request, (to, init) => fetchFromNode(to, init, ca));
   } catch (error) {
     if (!(error instanceof NodeError)) throw error;
     const { status, code, message } = error;

@@ -12,11 +12,13 @@ import { Steps } from "./steps.ts";
 export type HeaderMap = ReadonlyMap<string, string>;
 
 interface RequestOptions {
-  /** The URL to post to: `http://host:port/path`, or `https://…` for TLS. */
+  /** The URL to call: `http://host:port/path`, or `https://…` for TLS. */
   readonly url: URL;
   /** Certificates to trust in addition to the system's, as PEM text. */
   readonly ca: string | undefined;
-  /** The request's headers, without pseudo-headers. The method is always POST. */
+  /** Default: POST. */
+  readonly method?: string;
+  /** The request's headers, without pseudo-headers. */
   readonly headers: HeaderMap;
 }
 
@@ -112,9 +114,9 @@ export class Http2Request {
   }
 
   private open(session: ClientHttp2Session): void {
-    const { url, headers } = this.options;
+    const { url, method = "POST", headers } = this.options;
     session.setLocalWindowSize(WINDOW_BYTES);
-    const head = { ":method": "POST", ":path": url.pathname, ...Object.fromEntries(headers) };
+    const head = { ":method": method, ":path": url.pathname, ...Object.fromEntries(headers) };
     const stream = this.stream = session.request(head, { endStream: false });
     stream.on("response", (given) => {
       this.hasResponse = true;

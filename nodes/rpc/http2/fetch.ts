@@ -1,5 +1,5 @@
 /**
- * Makes a POST with a JSON answer, over the same kind of connection as the calls between nodes.
+ * Makes a request with a JSON answer, over the same kind of connection as the calls between nodes.
  * Unlike `fetch`, it trusts the same certificates as those calls, and never sends the secret
  * through a proxy.
  */
@@ -12,11 +12,11 @@ import { Http2Error, Http2Request } from "./request.ts";
 const ANSWER_BYTES_MAX = 64 * 1_048_576;
 
 /**
- * Makes a POST as `fetch` would. `ca` has PEM certificates to trust in addition to the system's.
+ * Makes a request as `fetch` would. `ca` has PEM certificates to trust in addition to the system's.
  */
-export async function post(
+export async function fetchFromNode(
   url: string,
-  { headers, body, signal }: RequestInit,
+  { method = "GET", headers, body, signal }: RequestInit,
   ca: string | undefined,
 ): Promise<Response> {
   const bytes = await new Response(body).bytes();
@@ -26,10 +26,10 @@ export async function post(
   let answerBytes = 0;
   let status = 0;
   let type = "";
-  const options = { url: new URL(url), ca, headers: new Map(new Headers(headers)) };
+  const options = { url: new URL(url), method, ca, headers: new Map(new Headers(headers)) };
   const request: Http2Request = new Http2Request(options, {
     onOpen: () => {
-      request.write([bytes]);
+      if (bytes.length > 0) request.write([bytes]);
       request.endBody();
     },
     onDrain: () => {},
