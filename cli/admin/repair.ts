@@ -92,7 +92,7 @@ export async function repair(access: Access): Promise<number> {
       : [],
     ...findingLines(findings),
   ]);
-  return complete && losses.lost.starts.length === 0 ? 0 : EXIT_UNWELL;
+  return complete && !findings.some(({ grave }) => grave) ? 0 : EXIT_UNWELL;
 }
 
 function isDamage({ code }: Finding): boolean {
