@@ -81,8 +81,12 @@ function plannedVerb(usage: string, about: string, run: Run<ChangeFlags>): Comma
     .option("--dry-run", "only show the plan");
 }
 
-function withNewNode(declared: Command): void {
-  declared.argument("<node-url>", "a node that was started with --join and --no-admit", nodeUrl)
+function withNewNode(declared: Command): Command {
+  return declared.argument(
+    "<node-url>",
+    "a node that was started with --join and --no-admit",
+    nodeUrl,
+  )
     .option("--weight <number>", "its capacity relative to the others", decimal(0, WEIGHT_MAX))
     .option("--zone <name>", "its zone");
 }
@@ -101,14 +105,14 @@ verb("status", "show all members; exit with 1 unless the cluster is healthy", st
   .option("--strict", "also exit with 1 if there is any warning");
 withNewNode(changeVerb("join", "let a waiting node join", (url) => ({ url })));
 changeVerb("leave <id>", "let a member hand its data over and leave", (node) => ({ node }));
-changeVerb("remove <id>", "remove a dead member", (node) => ({ node }))
-  .option("--force", "even if it is the last owner of some ranges, which are then lost");
+const FORCE = "even if that can destroy acknowledged writes";
+changeVerb("remove <id>", "remove a dead member", (node) => ({ node })).option("--force", FORCE);
 withNewNode(
   changeVerb("replace <id>", "give a dead member's place to a waiting node", (node, url) => ({
     node,
     url,
   })),
-);
+).option("--force", FORCE);
 plannedVerb(
   "accept-loss",
   "give up the missing data of ranges that are lost or in doubt",
@@ -116,7 +120,7 @@ plannedVerb(
 );
 verb("transfers", "show the data that is still to move", transfers)
   .option("--watch", "follow it to the end, with the time left");
-verb("repair", "compare all replicas, and repair what differs", repair);
+verb("repair", "repair replicas that differ; exit with 1 unless the cluster is healthy", repair);
 verb(
   "key <key>",
   "show what each member has of a key; exit with 1 unless its owners agree",

@@ -106,7 +106,7 @@ export type ChangeKind = typeof CHANGE_KINDS[number];
 
 /** The effects of a planned or committed membership change. */
 export interface ChangePlan
-  extends Pick<Shape<"Plan">, "planId" | "moves" | "bytes" | "lost" | "balance"> {
+  extends Pick<Shape<"Plan">, "planId" | "moves" | "bytes" | "lost" | "atRisk" | "balance"> {
   readonly act: Shape<"Plan">["act"]["kind"];
   /** The node that joins, or null if none does. */
   readonly comes: NodeId | null;

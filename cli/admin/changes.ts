@@ -7,6 +7,7 @@ import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
 import type { ActName, PlanFields } from "../../lib/client/node_requests.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
+import { disksAtRisk, forceNeeded } from "../../lib/health/removals.ts";
 import { risksOf } from "../../lib/health/risks.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
 import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";
@@ -46,8 +47,16 @@ export async function change(
   const answer = await onceBelievedDown(makePlan, () => isDead);
   const found = await survey(access, cluster);
   const goes = subject.node ?? null;
+  const asker = askerOf(access, found);
+  // A planner of 0.7.0 does not count the disks at risk, so this command counts them too.
+  const atRisk = goes === null || act === "leave"
+    ? undefined
+    : answer.atRisk ?? disksAtRisk(found.view, goes, asker.config.w);
+  if (goes !== null && atRisk !== undefined && force !== true) {
+    throw new ClusterError("failed", forceNeeded(act, goes, atRisk));
+  }
   const warnings = [
-    ...risksOf(found.view, askerOf(access, found), { ...answer, act, goes }),
+    ...risksOf(found.view, asker, { ...answer, act, goes, atRisk }),
     ...await ruleWarnings(access, found, act, goes),
   ];
   const plan = { ...answer, warnings: [...answer.warnings ?? [], ...warnings] };

@@ -124,11 +124,20 @@ export class ClusterClient {
     return { storeFile, warningFiles };
   }
 
-  /** Plans a membership change; nothing moves. Only the same node can commit the plan. */
-  plan(node: Target, act: ActName, fields: PlanFields): Promise<Shape<"Plan">> {
-    // The cast is safe, as the node validates that the fields fit this kind of change.
-    const body = { plan: true, ...fields } as NodeApi[`POST /membership/${ActName}`]["body"];
-    return this.ask(node, `POST /membership/${act}`, { body, timeoutMs: this.#changeTimeoutMs });
+  /**
+   * Plans a membership change; nothing moves. Only the same node can commit the plan. `force` is
+   * sent only if the node refuses the plan without it, so a plan that shows no risk cannot cause one.
+   */
+  plan(node: Target, act: ActName, { force, ...fields }: PlanFields): Promise<Shape<"Plan">> {
+    const ask = (given: PlanFields) => {
+      // The cast is safe, as the node validates that the fields fit this kind of change.
+      const body = { plan: true, ...given } as NodeApi[`POST /membership/${ActName}`]["body"];
+      return this.ask(node, `POST /membership/${act}`, { body, timeoutMs: this.#changeTimeoutMs });
+    };
+    return ask(fields).catch((error: unknown) => {
+      if (force !== true || !asFailure(error).message.includes("--force")) throw error;
+      return ask({ ...fields, force });
+    });
   }
 
   /**

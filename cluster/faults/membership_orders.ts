@@ -9,6 +9,7 @@ import { afterRefusal, isMemberFor } from "../../lib/dynamo/membership/act_refus
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { MembershipAct } from "../../lib/dynamo/types/membership_plan.ts";
 import { shuffled } from "../../lib/dynamo/types/random.ts";
+import { isForceNeeded } from "../../lib/health/removals.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { type ClusterClient, type NodeAddress, pollDelay } from "../client/cluster_client.ts";
 import { asFailure } from "../client/cluster_error.ts";
@@ -95,8 +96,15 @@ export class ScenarioOrders {
     const target = act.kind === "join" ? act.member.id : act.node;
     const member = await this.memberOtherThan(target);
     if (member === null) return "again";
+    const commit = (fields: PlanFields) =>
+      this.options.cluster.client.planAndCommit(member, act.kind, fields);
     try {
-      await this.options.cluster.client.planAndCommit(member, act.kind, fieldsOf(act));
+      // A scenario's operator goes ahead however many members are down, as in the simulator. The
+      // fault's own `force` is only needed for the last owner of a range.
+      await commit(fieldsOf(act)).catch((error: unknown) => {
+        if (!isForceNeeded(asFailure(error).message)) throw error;
+        return commit({ ...fieldsOf(act), force: true });
+      });
       return "committed";
     } catch (error) {
       const failure = asFailure(error);

@@ -4,6 +4,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
 import type { MembershipAct } from "../../lib/dynamo/types/membership_plan.ts";
+import { forceNeeded } from "../../lib/health/removals.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { problem } from "../../nodes/http/problems.ts";
 import { ClusterClient } from "../client/cluster_client.ts";
@@ -107,6 +108,17 @@ Deno.test("orders: after a temporary refusal the change is requested again", asy
   }
   const { end } = await carriedOut(LEAVE, ["ok", ["ring-moved", "the membership has changed"]]);
   equal(end, "leave committed");
+});
+
+Deno.test("orders: a scenario goes on while W members are down, but spares a last owner", async () => {
+  const tooMany = ["act-refused", forceNeeded("remove", "n2", ["n2", "n3"])] as const;
+  for (const act of [REMOVE, REPLACE]) {
+    const { member, end } = await carriedOut(act, [tooMany, tooMany]);
+    equal(end, `${act.kind} committed`);
+    equal(member.asked.at(-2)?.includes('"force":true'), true);
+  }
+  const last = ["act-refused", "Cannot remove 'n2' as it is the last owner: use --force"] as const;
+  equal((await carriedOut(REMOVE, [last])).end, "remove dropped");
 });
 
 Deno.test("orders: a removal is not complete while a member knows that the node has joined again", async () => {

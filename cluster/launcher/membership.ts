@@ -19,7 +19,7 @@ import {
   onceBelievedDown,
   pollDelay,
 } from "../client/cluster_client.ts";
-import { asFailure, ClusterError } from "../client/cluster_error.ts";
+import { ClusterError } from "../client/cluster_error.ts";
 import { Decommissions } from "./decommissions.ts";
 import { JoiningNode } from "./joining_node.ts";
 import { LaunchError } from "./launch_error.ts";
@@ -39,15 +39,17 @@ export type ChangeRequest =
     readonly zone?: string | undefined;
   }
   /**
-   * A running node leaves, and a dead node is removed. `force` removes it even if it is the last
-   * owner of a range.
+   * With `remove`, a running node leaves, and a dead node is removed. With `replace`, a new node
+   * takes the place of a dead one. `force` allows either even if it can destroy acknowledged writes.
    */
-  | { readonly kind: "remove"; readonly node: NodeId; readonly force?: boolean | undefined }
-  /** A request for a new node that takes the place of the dead `node`. */
-  | { readonly kind: "replace"; readonly node: NodeId };
+  | {
+    readonly kind: "remove" | "replace";
+    readonly node: NodeId;
+    readonly force?: boolean | undefined;
+  };
 
 export interface ChangePlan
-  extends Pick<Shape<"Plan">, "planId" | "moves" | "bytes" | "balance" | "lost"> {
+  extends Pick<Shape<"Plan">, "planId" | "moves" | "bytes" | "balance" | "lost" | "atRisk"> {
   readonly act: ActName;
   /** The id of the node that joins, or null if none does. */
   readonly comes: NodeId | null;
@@ -185,26 +187,17 @@ export class MembershipChanges {
         return this.requestPlan(via, "join", fields, { joiningNode, goes: null });
       }
       case "remove": {
-        const { node } = request;
+        const { node, force } = request;
         const act = this.actOfRemoval(node);
         const via = this.memberToAsk(node);
-        const plan = (fields: PlanFields) =>
-          this.requestPlan(via, act, fields, { joiningNode: null, goes: node });
-        // The plan is first tried without force, and with force only if that is refused. So a plan
-        // that shows no loss cannot cause one.
-        return plan({ node }).catch((error: unknown) => {
-          if (act === "leave" || request.force !== true || !asFailure(error).isRefusal) {
-            throw error;
-          }
-          return plan({ node, force: true });
-        });
+        return this.requestPlan(via, act, { node, force }, { joiningNode: null, goes: node });
       }
       case "replace": {
-        const { node } = request;
+        const { node, force } = request;
         this.requireDead("replace", node);
         const via = this.memberToAsk(node);
         const joiningNode = await this.startJoiningNode(via);
-        const fields = { node, url: joiningNode.process.url };
+        const fields = { node, url: joiningNode.process.url, force };
         return this.requestPlan(via, "replace", fields, { joiningNode, goes: node });
       }
     }
@@ -217,9 +210,10 @@ export class MembershipChanges {
     { joiningNode, goes }: { joiningNode: SupervisedNode | null; goes: NodeId | null },
   ): Promise<ChangePlan> {
     const answer = await this.onceNoticed(goes, () => this.client.plan(via, act, fields));
-    const { planId, moves, bytes, balance, lost } = answer;
+    const { planId, moves, bytes, balance, lost, atRisk } = answer;
     const comes = joiningNode?.process.id ?? null;
-    const plan = { planId, moves, bytes, balance, act, comes, goes, ...lost && { lost } };
+    const risks = { ...lost && { lost }, ...atRisk && { atRisk } };
+    const plan = { planId, moves, bytes, balance, act, comes, goes, ...risks };
     const member = joiningNode === null ? null : newMember(joiningNode.process, fields);
     this.pending.set(planId, { plan, via, joiningNode, member });
     return plan;

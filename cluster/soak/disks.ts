@@ -33,7 +33,8 @@ async function isRedundant(view: ClusterView): Promise<boolean> {
       view.membership(id),
     ]);
     const kept = Object.values(hints).reduce((sum, count) => sum + count, 0);
-    return kept === 0 && recovery.status === "settled" && recovery.ranges === 0 && !isMoving;
+    return kept === 0 && recovery.status === "settled" && recovery.ranges === 0 &&
+      recovery.unchecked === undefined && !isMoving;
   }));
   if (!states.every(Boolean)) return false;
   const comparisons = await Promise.all(running.map((id) => view.antiEntropy(id)));

@@ -108,6 +108,7 @@ function Plan({ model, plan }: ModelProps & { readonly plan: ChangePlan }) {
   const base = `/clusters/${model.cluster.value.id}`;
   const committing = change.busy.value === "commit";
   const description = describeChange(plan);
+  const isForced = plan.lost !== undefined || plan.atRisk !== undefined;
   return (
     <section class="plan" aria-labelledby="plan-title">
       <h3 id="plan-title" ref={title} tabIndex={-1}>If {description}</h3>
@@ -130,12 +131,12 @@ function Plan({ model, plan }: ModelProps & { readonly plan: ChangePlan }) {
         <ActForm action={`${base}/commit`} fields={{ planId }} onAct={() => void change.commit()}>
           <button
             type="submit"
-            class={plan.lost && "act-hard"}
+            class={isForced ? "act-hard" : undefined}
             disabled={committing}
             aria-busy={committing}
           >
             Commit: {description}
-            {plan.lost && " by force"}
+            {isForced && " by force"}
           </button>
         </ActForm>
         <ActForm action={`${base}/discard`} fields={{ planId }} onAct={() => void change.cancel()}>

@@ -103,12 +103,12 @@ export class ClusterApi {
     switch (kind) {
       case "add":
         return this.#call<ChangePlan>(`/nodes?${query}`, jsonInit("POST", { weight, zone }));
+      // Forcing is safe here: the page shows the plan, with any data that it would lose, before the
+      // user commits.
       case "remove":
-        // Forcing is safe here: the page shows the plan, with any data that it would lose, before
-        // the user commits.
         return this.#call<ChangePlan>(`${path}?${query}&force=true`, { method: "DELETE" });
       case "replace":
-        return this.#call<ChangePlan>(`${path}/replace?${query}`, { method: "POST" });
+        return this.#call<ChangePlan>(`${path}/replace?${query}&force=true`, { method: "POST" });
     }
   }
 

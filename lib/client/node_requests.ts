@@ -26,9 +26,7 @@ export interface PlanFields {
   readonly url?: string | undefined;
   readonly weight?: number | undefined;
   readonly zone?: string | undefined;
-  /**
-   * True to remove a dead node even if it is the last owner of some ranges, which are then lost.
-   */
+  /** True to remove or replace a dead node even if that can destroy acknowledged writes. */
   readonly force?: boolean | undefined;
 }
 

@@ -231,6 +231,11 @@ export class Replica {
     return this.parts.recoveryDriver.state;
   }
 
+  /** The number of missing disks that counts as a possible loss of writes. */
+  get smallestW(): number {
+    return this.node.recovery.doubts.smallestW(this.node.peers);
+  }
+
   /** True if gossip says that the peer's disk is being refilled. */
   isRefilling(peer: NodeId): boolean {
     return this.parts.gossipDriver.statusOf(peer) === "recovering";

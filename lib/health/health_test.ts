@@ -1,6 +1,6 @@
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { findingsOf, isHealthy } from "./findings.ts";
-import { risksOf } from "./risks.ts";
+import { disksAtRisk } from "./removals.ts";
 import { type ClusterView, lossOf, type MemberReport, shortfallWithout } from "./health.ts";
 
 const WELL: MemberReport = {
@@ -174,15 +174,32 @@ Deno.test("health: a store that fails or is gone costs puts only if too few othe
 });
 
 Deno.test("health: a member that may have the last copy is not offered for removal", () => {
-  const removal = { act: "remove", goes: "n4" } as const;
   match(findingsOf(viewWith({ n4: null }), ASKER)[0].next, /admin remove n4/);
-  deepEqual(risksOf(viewWith({ n4: null }), ASKER, removal), []);
+  deepEqual(disksAtRisk(viewWith({ n4: null }), "n4"), undefined);
   for (const n3 of [{ ready: false }, lacking("b", "recovering")]) {
     const view = viewWith({ n4: null, n3, n1: { peers: { n3: { up: n3.ready !== false } } } });
     const findings = findingsOf(view, ASKER);
     doesNotMatch(findings.map(({ next }) => next).join(), /admin remove|Fix the network/);
-    match(risksOf(view, ASKER, removal)[0], /can destroy .* only on n4 and n3/);
   }
+});
+
+Deno.test("health: a removal needs force if W members would be down, refilling or missing", () => {
+  const others = {
+    removed: { n3: "removed" },
+    down: { n3: null },
+    refilling: { n3: { recovery: { cause: "replaced" } } },
+    unchecked: { n1: { recovery: { unchecked: ["n3"] } } },
+    missing: { n1: { recovery: { missing: [{ id: "n3", dataId: "d1" }] } } },
+  };
+  for (const [name, reports] of Object.entries(others)) {
+    const view = viewWith({ n4: null, ...reports });
+    deepEqual([1, 2, 3].map((w) => disksAtRisk(view, "n4", w)), [
+      ["n3", "n4"],
+      ["n3", "n4"],
+      undefined,
+    ], name);
+  }
+  equal(disksAtRisk(viewWith({ n4: null }), "n4", 1), undefined, "one disk alone never counts");
 });
 
 Deno.test("health: commands run as printed, and what members share is quoted once", () => {

@@ -2,13 +2,11 @@
  * Builds the warnings that an operator reads before a step that can destroy data: a change of the
  * members, or an import that overwrites.
  */
-import { W_MIN } from "../dynamo/recovery/doubts.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import type { MembershipAct, MembershipPlan } from "../dynamo/types/membership_plan.ts";
 import { formatRanges, listed } from "../text/format.ts";
 import { isHealthy } from "./findings.ts";
-import { type ClusterView, type RangeView, shareOf } from "./health.ts";
-import { startsOf } from "./losses.ts";
+import type { ClusterView } from "./health.ts";
 import {
   type Asker,
   clauseAbout,
@@ -23,6 +21,8 @@ interface Change {
   /** The member that leaves, is removed or is replaced; null in a join. */
   readonly goes: NodeId | null;
   readonly lost?: MembershipPlan["lost"] | undefined;
+  /** The nodes whose disks may have the only copies of writes after a forced change. */
+  readonly atRisk?: readonly NodeId[] | undefined;
 }
 
 /**
@@ -34,33 +34,18 @@ export function risksOf(view: ClusterView, asker: Asker, change: Change): string
   const { act, goes } = change;
   const silent = situation.membersIn("down").filter((id) => id !== goes || act === "leave");
   return [
-    goes !== null && act !== "leave" && destructionRisk(situation, goes, change),
+    goes !== null && destructionRisk(goes, change),
     goes !== null && missingDiskRisk(situation, goes, change),
     silent.length > 0 && `${clauseAbout(silent, "is down")}, and transfers may wait for that`,
   ].filter((risk) => risk !== false);
 }
 
-/**
- * Returns the warning that removing or replacing a member can destroy acknowledged writes, or false
- * if it cannot. A write may be on only W disks. A node that is down may have coordinated writes
- * with a lower W than is known here, so the check assumes a W of at most `W_MIN`.
- */
-function destructionRisk(situation: Situation, goes: NodeId, { lost }: Change): string | false {
-  const { view: { ranges }, asker: { config: { w } } } = situation;
-  const known = new Set(startsOf(situation.losses));
-  const othersOf = (range: RangeView): NodeId[] =>
-    situation.unreliableOwnersOf(range).filter((id) => id !== goes);
-  const risked = ranges.filter((range) =>
-    !known.has(range.start) && range.primaries.includes(goes) &&
-    1 + othersOf(range).length >= Math.min(w, W_MIN)
-  );
-  if (risked.length === 0 && lost === undefined) return false;
-  const others = [...new Set(risked.flatMap(othersOf))].sort();
+/** Returns what a forced removal or replacement can destroy, or false if it needs no force. */
+function destructionRisk(goes: NodeId, { lost, atRisk }: Change): string | false {
+  if (lost === undefined && atRisk === undefined) return false;
   return sentences(
     lost === undefined
-      ? "this can destroy acknowledged writes in " +
-        `${formatRanges({ ranges: risked.length, share: shareOf(risked) })}: those that are ` +
-        `only on ${listed([goes, ...others])}.`
+      ? `this can destroy acknowledged writes: those that are only on ${listed(atRisk ?? [])}.`
       : `this destroys all keys of ${formatRanges(lost)}, of which ${goes} is the last owner, ` +
         "and can destroy the latest writes of its other ranges.",
     `If ${goes} can still start on its disk, do that instead, as it cannot once it is removed.`,

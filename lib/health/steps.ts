@@ -16,6 +16,7 @@ import { listed, wordFor } from "../text/format.ts";
 import { areTombstonesMany } from "./backlog_words.ts";
 import { lackingIn } from "./health.ts";
 import { startsOf } from "./losses.ts";
+import { disksAtRisk } from "./removals.ts";
 import { UPGRADE_STEP } from "./releases.ts";
 import { apartStep, mismatchStep, reuseStep } from "./restores.ts";
 import { SAVE_KEYS, sentences, type Situation } from "./situation.ts";
@@ -104,10 +105,11 @@ const startAgain: Step = (nodes, situation) => {
   const { view: { ranges, members }, asker: { config: { r, w } } } = situation;
   const them = nodes.length === 1 ? "it" : "them";
   const one = nodes.length === 1 ? "it" : "one";
-  const isAtRisk = ranges.some((range) =>
-    range.primaries.some((id) => nodes.includes(id)) &&
-    situation.unreliableOwnersOf(range).length >= Math.min(w, W_MIN, range.primaries.length)
-  );
+  const isAtRisk = nodes.some((id) => disksAtRisk(situation.view, id)) ||
+    ranges.some((range) =>
+      range.primaries.some((id) => nodes.includes(id)) &&
+      situation.unreliableOwnersOf(range).length >= Math.min(w, W_MIN, range.primaries.length)
+    );
   const mayRemove = !isAtRisk && situation.cuts.size === 0 &&
     members.size - nodes.length >= Math.max(r, w);
   return sentences(
@@ -141,6 +143,7 @@ const completeRestore: Step = (_, situation) => {
       "snapshots of this backup.",
     "If a snapshot is gone for good, start its node on an empty disk.",
     down.length === 1 && members.size > Math.max(r, w) &&
+      !down.some((id) => disksAtRisk(situation.view, id)) &&
       `To go on without ${down[0]}, run ${situation.admin(`remove ${down[0]}`, nodes[0])}.`,
   ) + `\nIf you did not mean to restore all nodes, restart ${listed(nodes)} without the flag.`;
 };

@@ -54,11 +54,14 @@ function planOrCommit<Shape extends z.ZodRawShape>(fields: Shape) {
 
 export const JoinRequest = planOrCommit(newNode);
 export const LeaveRequest = planOrCommit({ node: givenId });
-export const ReplaceRequest = planOrCommit({ node: givenId, ...newNode });
+export const ReplaceRequest = planOrCommit({
+  node: givenId,
+  ...newNode,
+  force: flag("Replace the node even if that can destroy acknowledged writes").optional(),
+});
 export const RemoveRequest = planOrCommit({
   node: givenId,
-  force: flag("Remove the node even if it is the last owner of some ranges, which are then lost")
-    .optional(),
+  force: flag("Remove the node even if that can destroy acknowledged writes").optional(),
 });
 
 const ownerChange = {
@@ -99,6 +102,9 @@ export const Plan = z.object({
   committed: z.literal(true).optional(),
   lost: z.object({ ranges: integer(), share: number("Their share of the ring, 0 to 1") })
     .describe("Of a forced removal: the ranges whose last owner the node is").optional(),
+  atRisk: z.array(nodeId).describe(
+    "Of a forced change: the nodes that are then down, refilling or missing, if there are W of them",
+  ).optional(),
   warnings: z.array(text()).describe(
     "What to know before the commit, such as keys with few copies",
   ),

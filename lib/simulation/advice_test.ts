@@ -8,6 +8,7 @@ import { SimulatedSite } from "../../tests/simulator/simulated_site.ts";
 import { TEST_SEED } from "../../tests/support/seed.ts";
 import { positionOf } from "../dynamo/ring/position.ts";
 import { below } from "../dynamo/types/random.ts";
+import { disksAtRisk } from "../health/removals.ts";
 import { risksOf } from "../health/risks.ts";
 import { SeededRandom } from "../random/seeded.ts";
 
@@ -92,7 +93,10 @@ class Operator {
     const [gone] = ids.filter((id) => site.dead.has(id));
     for (const id of ids) if (!site.dead.has(id)) site.start(id);
     if (gone === undefined || ids.some((id) => !site.dead.has(id))) return;
-    if (/admin remove/.test(next)) return this.remove(gone);
+    if (/admin remove/.test(next)) {
+      assert.equal(disksAtRisk(site.view, gone), undefined, "the advised removal needs no force");
+      return this.remove(gone);
+    }
     assert.match(next, /start its node on an empty one/);
     site.swap(gone);
     site.dead.delete(gone);
@@ -102,7 +106,8 @@ class Operator {
   /** Removes the node, and returns the text of the removal's plan. */
   remove(id: string, force = false): string {
     const { site } = this;
-    const plan = risksOf(site.view, site.world.initialConfig, { act: "remove", goes: id }).join();
+    const change = { act: "remove", goes: id, atRisk: disksAtRisk(site.view, id) } as const;
+    const plan = risksOf(site.view, site.world.initialConfig, change).join();
     if (!site.dead.has(id) && /first save .* export --store/.test(plan)) {
       site.shelf.set(id, site.machine(id).disk.clone());
     }
@@ -232,7 +237,7 @@ Deno.test("advice: a removal waits for another member that is down, and says so"
   ACCIDENTS.vanish(site, "n3");
   site.pass(2_000);
   const operator = new Operator(site);
-  assert.match(operator.remove("n3"), /only on n3 and n2.*n2 is down, and transfers may wait/);
+  assert.match(operator.remove("n3"), /only on n2 and n3.*n2 is down, and transfers may wait/);
   assert.ok(repaired(site, operator).met.has("copying"));
 });
 

@@ -7,13 +7,14 @@
  * secret, have the same initial configuration, and not be too old. It reports its own id.
  */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
-import type { Member } from "../../lib/dynamo/types/ids.ts";
+import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type {
   MembershipAct,
   MembershipPlan,
   Newcomer,
 } from "../../lib/dynamo/types/membership_plan.ts";
 import { MAY_BE_TOO_OLD } from "../../lib/health/releases.ts";
+import { disksAtRisk, forceNeeded } from "../../lib/health/removals.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
 import { copyWarnings } from "../host/fitness.ts";
 import { type Identity, initialConfigDifference, parseIdentity } from "../host/node_identity.ts";
@@ -23,13 +24,14 @@ import { ProblemError, problemOf } from "../http/problems.ts";
 import { askNode, OneShotCallError } from "../rpc/one_shot_call.ts";
 import { askReplica } from "./ask_replica.ts";
 import type { JsonRoutes } from "./json_route.ts";
+import { askMembers } from "./member_reports.ts";
 
 type ActKind = MembershipAct["kind"];
 type Plan = Shape<"Plan">;
 type Commit = { readonly planId: string };
 type NewNode = Exclude<Shape<"JoinRequest">, Commit>;
 
-/** The number of recent plans whose kind is remembered. The replica keeps as many plans. */
+/** The number of recent plans that are remembered. The replica keeps as many plans. */
 const PLANS_MAX = 16;
 
 const EXAMPLE_URL = "http://127.0.0.1:9106";
@@ -91,26 +93,28 @@ export function membershipRoutes(service: NodeService): JsonRoutes {
     "POST /membership/remove": {
       ...changeRoute(
         "Remove a dead node",
-        "Its data is copied from the other owners. The last owner of a range is removed only " +
-          "with `force`, and that range is then lost.",
+        "Its data is copied from the other owners. It needs `force` if W members would then be " +
+          "down, refilling or missing, or if it is the last owner of a range, which is then lost.",
         { node: "n1" },
       ),
       handle: ({ body }) =>
-        "planId" in body
-          ? plans.commit("remove", body)
-          : plans.make({ kind: "remove", node: body.node, ...body.force && { force: true } }),
+        "planId" in body ? plans.commit("remove", body) : plans.make(
+          { kind: "remove", node: body.node, ...body.force && { force: true } },
+          body.force,
+        ),
     },
     "POST /membership/replace": {
       ...changeRoute(
         "Replace a dead node by a new one",
-        "Removes the dead node; the new one joins and takes its tokens.",
+        "Removes the dead node; the new one joins and takes its tokens. It needs `force` if W " +
+          "members would then be down, refilling or missing.",
         { node: "n1", url: EXAMPLE_URL },
       ),
       handle: async ({ body }) => {
         if ("planId" in body) return plans.commit("replace", body);
         const { node } = body;
         const newcomer = await identifyNewNode(service, "replace", body, service.memberOf(node));
-        return plans.make({ kind: "replace", node, ...newcomer });
+        return plans.make({ kind: "replace", node, ...newcomer }, body.force);
       },
     },
     "GET /membership/transfers": {
@@ -122,32 +126,51 @@ export function membershipRoutes(service: NodeService): JsonRoutes {
   };
 }
 
+interface Planned {
+  readonly act: MembershipAct;
+  readonly isForced: boolean;
+}
+
 class Plans {
-  /** The kind of change of each recent plan, by its id. */
-  private readonly kinds = new Map<string, ActKind>();
+  private readonly recent = new Map<string, Planned>();
 
   constructor(private readonly service: NodeService) {}
 
-  async make(act: MembershipAct): Promise<Plan | Response> {
-    const { service, kinds } = this;
+  async make(act: MembershipAct, isForced = false): Promise<Plan | Response> {
+    const { service, recent } = this;
     const reply = await askReplica(service, { method: "membership.plan", act });
     if (reply.status === "error") return problemOf(reply.error);
-    const [oldest] = kinds.keys();
-    if (kinds.size >= PLANS_MAX && oldest !== undefined) kinds.delete(oldest);
-    kinds.set(reply.plan.planId, act.kind);
-    return describePlan(reply.plan, service);
+    const [oldest] = recent.keys();
+    if (recent.size >= PLANS_MAX && oldest !== undefined) recent.delete(oldest);
+    recent.set(reply.plan.planId, { act, isForced });
+    return { ...describePlan(reply.plan, service), atRisk: await this.riskOf({ act, isForced }) };
   }
 
   async commit(kind: ActKind, { planId }: Commit): Promise<Plan | Response> {
-    const planned = this.kinds.get(planId) ?? kind;
-    if (planned !== kind) {
-      throw new ConfigError(
-        `plan '${planId}' is for ${planned}: commit it at /membership/${planned}`,
-      );
+    const planned = this.recent.get(planId);
+    if (planned !== undefined && planned.act.kind !== kind) {
+      const { kind } = planned.act;
+      throw new ConfigError(`plan '${planId}' is for ${kind}: commit it at /membership/${kind}`);
     }
+    const atRisk = planned && await this.riskOf(planned);
     const reply = await askReplica(this.service, { method: "membership.commit", planId });
     if (reply.status === "error") return problemOf(reply.error);
-    return { committed: true, ...describePlan(reply.plan, this.service) };
+    this.recent.delete(planId);
+    return { committed: true, ...describePlan(reply.plan, this.service), atRisk };
+  }
+
+  /**
+   * Returns the nodes whose disks may have the only copies of writes after a forced removal or
+   * replacement. Throws if there are such nodes, and the change is not forced.
+   */
+  private async riskOf({ act, isForced }: Planned): Promise<NodeId[] | undefined> {
+    if (act.kind !== "remove" && act.kind !== "replace") return undefined;
+    const { service } = this;
+    const atRisk = disksAtRisk(await askMembers(service), act.node, service.replica.smallestW);
+    if (atRisk === undefined || isForced) return atRisk;
+    throw new ProblemError("act-refused", forceNeeded(act.kind, act.node, atRisk), {
+      definite: true,
+    });
   }
 }
 

@@ -36,7 +36,7 @@ export const ChangeQuery = z.strictObject({
 export const RemovalQuery = ChangeQuery.extend({
   force: queryFlag(
     "force",
-    "true: remove a dead node even if it is the last owner of ranges, which are then lost",
+    "true: remove or replace a dead node even if that can destroy acknowledged writes",
   ),
 });
 
@@ -45,7 +45,8 @@ export const PlanParams = ClusterParams.extend({
 });
 
 export const ChangePlan = z.object({
-  ...Plan.pick({ planId: true, moves: true, bytes: true, lost: true, balance: true }).shape,
+  ...Plan.pick({ planId: true, moves: true, bytes: true, lost: true, atRisk: true, balance: true })
+    .shape,
   act: Plan.shape.act.shape.kind,
   comes: z.string().nullable().openapi({ description: "The node that is added; null if none is" }),
   goes: z.string().nullable().openapi({ description: "The node that goes; null if none does" }),

@@ -52,10 +52,8 @@ export function parseChange(
   }
   if (kind !== "add") {
     const node = form.get("node") ?? "";
-    // A removal is always forced here, because the page shows what it would lose before it is
-    // committed.
-    const force = kind === "remove" ? { force: true } : {};
-    return { change: { kind, node }, request: { kind, node, ...force } };
+    // Force is allowed here, because the page shows what the change can destroy, and asks first.
+    return { change: { kind, node }, request: { kind, node, force: true } };
   }
   const { kind: _, ...fields } = formObject(form, ["weight"]);
   const newNode = parse(NewNode, fields);

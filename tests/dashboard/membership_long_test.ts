@@ -249,9 +249,9 @@ Deno.test("a refusal and a cancelled plan leave the cluster as it is", async (t)
           await page.waitForSelector(`#plan-title:text-is('If ${id} is removed')`);
           assert.match(
             await page.innerText(".plan"),
-            /^Warning: this can destroy acknowledged writes .* --store FILE --partial --out \.\//m,
+            /^Warning: this can destroy acknowledged writes: .* --store FILE --partial --out \.\//m,
           );
-          await page.click(`button:text-is('Commit: ${id} is removed')`);
+          await page.click(`button:text-is('Commit: ${id} is removed by force')`);
           await page.waitForSelector(`.nodes tbody tr:has-text('${id}')`, { state: "detached" });
         }
         const unforced = await fetch(`${api}/nodes/n3`, { method: "DELETE" });

@@ -80,7 +80,7 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
       await t.step(
         "other verbs, metrics and the log tell of it, and an export needs --partial",
         async () => {
-          equal((await json(0, "repair")).doubtfulRanges, 8);
+          equal((await json(1, "repair")).doubtfulRanges, 8);
           equal((await json(0, "transfers")).doubtfulRanges, 8);
           equal((await json(0, "key", "key-0")).doubtful, true);
           const exporting = ["export", "--out", join(volumes, "export")];
@@ -147,15 +147,17 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
 
 Deno.test("ranges in doubt: two dead nodes are removed, and the loss is accepted", () =>
   withCluster({ nodes: 4, config: CONFIG, seed: 1 }, async (cluster) => {
-    const { json } = operatorOf(cluster);
+    const { json, run } = operatorOf(cluster);
     await Promise.all(["n3", "n4"].map((id) => cluster.kill(id)));
-    const [risk] = (await json(0, "remove", "n3", "--yes")).warnings;
-    match(risk, /^this can destroy acknowledged writes in \d ranges? .* only on n3 and n4\. /);
-    match(risk, /first save .* export --store FILE --partial --out \.\//);
-    const { warnings } = await json(0, "remove", "n4", "--yes");
-    const [, foreseen] =
-      /this can destroy acknowledged writes in (\d) range/.exec(warnings.join()) ?? [];
-    equal((await json(0, "transfers", "--watch")).doubtfulRanges, Number(foreseen));
+    for (const id of ["n3", "n4"]) {
+      const refused = await run("remove", id, "--yes");
+      equal(refused.code, 1);
+      match(refused.err, /n3 and n4 would then be down, refilling or missing.*--force/s);
+      const [risk] = (await json(0, "remove", id, "--yes", "--force")).warnings;
+      match(risk, /^this can destroy acknowledged writes: .* only on n3 and n4\. /);
+      match(risk, /first save .* export --store FILE --partial --out \.\//);
+    }
+    await json(0, "transfers", "--watch");
     const { missingDisks, findings: [{ code, text, next }] } = await json(1, "status");
     deepEqual(missingDisks.map(({ id, removed }) => [id, removed]), [["n3", true], ["n4", true]]);
     equal(code, "ranges-in-doubt");

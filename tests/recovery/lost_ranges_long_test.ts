@@ -141,7 +141,7 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
 
       await t.step("the plan to remove an owner says that its disk is awaited", async () => {
         await cluster.kill(third);
-        const { out } = await run("remove", third, "--dry-run");
+        const { out } = await run("remove", third, "--force", "--dry-run");
         match(out, /^Warning: .* owns lost ranges, and no disk of it can return/m);
         await cluster.restart(third);
         await untilSettled();
@@ -186,7 +186,7 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
         "the last owner goes only by force, and an import fills its ranges",
         async () => {
           await Promise.all(victims.map((id) => cluster.kill(id)));
-          for (const id of [first, second]) await json(0, "remove", id, "--yes");
+          for (const id of [first, second]) await json(0, "remove", id, "--yes", "--force");
           match((await run("remove", third, "--yes")).err, /last owner .* --force/);
           const { out } = await run("remove", third, "--force", "--dry-run");
           match(out, /^Warning: this destroys all keys of \d ranges? \([\d.]+% of the ring\)/m);

@@ -29,4 +29,10 @@ export const BREAKS: readonly Break[] = [
     mended: "--complete --out ./ && ln -sf $(ls export-*.jsonl | tail -n 1) backup.jsonl",
     step: "give it a directory, `--out DIR/`",
   },
+  {
+    file: "docs/recovery.md",
+    shown: "remove n3 $access --yes\ndynamo admin remove n4 $access --yes",
+    mended: "remove n3 $access --yes --force\ndynamo admin remove n4 $access --yes --force",
+    step: "If a script removes or replaces a member while another is down",
+  },
 ];
