@@ -108,7 +108,12 @@ Deno.test("each route answers with every status that is described", async () => 
   await watched(askForKeys, { config: { siblingsMax: 2 } });
   await watched(askForState);
   await watched(askPeers);
-  await watched(askMembership, { others: ["n2", "n3"], config: { n: 2, r: 1, w: 1 } });
+  await using refusing = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    () => new Response(null, { status: 503 }),
+  );
+  const othersUrl = `http://127.0.0.1:${refusing.addr.port}`;
+  await watched(askMembership, { others: ["n2", "n3"], othersUrl, config: { n: 2, r: 1, w: 1 } });
   const started = { start: true, config: { antiEntropyIntervalMs: 60_000 } };
   await watched(askForAdministration, { ...started, others: ["n2"], allowFaults: true });
   await watched(askWithoutFaults);
@@ -188,8 +193,10 @@ async function askMembership(ask: Ask, { service }: TestNode): Promise<void> {
     return new Response(line, { headers });
   });
   const url = `http://127.0.0.1:${server.addr.port}`;
-  const acts = { join: { url }, leave: { node: "n2" }, remove: { node: "n2" } };
-  for (const [kind, fields] of Object.entries({ ...acts, replace: { node: "n2", url } })) {
+  // Neither n2 nor n3 runs, so removing one of them needs force.
+  const dead = { node: "n2", force: true };
+  const acts = { join: { url }, leave: { node: "n2" }, remove: dead, replace: { ...dead, url } };
+  for (const [kind, fields] of Object.entries(acts)) {
     const act = (body: unknown) => ask(`POST /membership/${kind}`, JSON.stringify(body));
     match((await problemOf(await act({ x: 1 }))).detail, /^unknown field 'x'/);
     equal((await act({ plan: true, ...fields })).status, 200);
