@@ -163,7 +163,7 @@ async function requireRefill(
 }
 
 function damagedText(kv: string, damage: string, { reason }: NoRefill): string {
-  const save = commandLine(`admin export --store ${quoted(kv)} --partial --out saved.jsonl`);
+  const save = commandLine(`admin export --store ${quoted(kv)} --partial --out ./`);
   return `${kv} is damaged (${oneLine(damage)}), and ${reason}. If other members have its keys, ` +
     `start them, and this node with ${JOIN_FLAGS}. Otherwise \`${save}\` saves the keys that can ` +
     `still be read. Then set the store aside${
