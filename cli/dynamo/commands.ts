@@ -32,11 +32,14 @@ export const COMMANDS = {
     summary: "Run one node, for clusters on several machines",
     examples: [
       [
-        "Found a cluster, with n2 and n3 started alike, after: openssl rand -hex 16 > secret",
+        "Start n1 of three, which wait for admin init, after: openssl rand -hex 16 > secret",
         "--id n1 --secret-file secret --peers " +
         "n1=http://127.0.0.1:9101,n2=http://127.0.0.1:9102,n3=http://127.0.0.1:9103",
       ],
-      ["Add a node to it", "--id n4 --port 9104 --secret-file secret --join http://127.0.0.1:9101"],
+      [
+        "Add a node to their cluster",
+        "--id n4 --port 9104 --secret-file secret --join http://127.0.0.1:9101",
+      ],
     ],
   },
   kv: {
@@ -52,6 +55,7 @@ export const COMMANDS = {
     program: "cli/admin.ts",
     summary: "Inspect and change a running cluster",
     examples: [
+      ["Create a new cluster", "init --url http://127.0.0.1:9101 --secret-file secret"],
       ["Show all members", "status --url http://127.0.0.1:9101"],
       ["Let a member leave", "leave n2 --url http://127.0.0.1:9101 --secret-file secret"],
     ],

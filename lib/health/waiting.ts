@@ -12,6 +12,6 @@ export function waitingFinding(urls: readonly string[], flags: readonly string[]
 /** `flags` are those besides `--url` that `admin` needs to reach the node at `url`. */
 export function waitingAdvice(url: string, flags: readonly string[] = []): string {
   const init = commandLine(["admin init --url", ...[url, ...flags].map(quoted)].join(" "));
-  return "If the cluster has run before, its volumes are missing: stop the nodes, mount the " +
+  return "If the cluster has run before, its volumes are missing: stop all nodes, mount the " +
     `volumes, and start the nodes again. Only for a new cluster, without keys, run \`${init}\`.`;
 }

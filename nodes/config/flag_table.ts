@@ -194,17 +194,14 @@ export const OPTIONS: readonly Option[] = [...Object.values(FLAGS), ...SETTINGS,
 
 const ABOUT = `One node of a Dynamo cluster.
 
-With --peers, all nodes have one command line but for --id, and start in any order. They found a \
-cluster when each listed node has answered that it has none; N, R and W are then 3, 2 and 2 by \
+With --peers, all nodes have one command line but for --id, and start in any order. On empty disks \
+they wait until "admin init" creates their cluster; N, R and W are then 3, 2 and 2 by \
 default. Later the same line restarts a member, refills an empty disk, or lets a node with a new id \
 join. A node that has left or was removed does not join again by itself.
 
 On an empty disk, without --peers, --join and --initial-config, it founds a cluster of one node. \
 That cluster keeps ONE copy of each key for good, unless you give --n 3. With --join and a new id it \
 joins the cluster: ranges of keys move to it while all nodes continue to serve requests.
-
-Once the cluster stands, give every node --cluster-id. Nodes on empty disks, as when their volumes \
-are not mounted, then cannot found a second cluster.
 
 The disk remembers the cluster, the id, the address and the settings, so a restart needs only --kv, \
 and the files of secret, token and certificates. SIGHUP reads those files again. A member that \

@@ -151,7 +151,7 @@ function waitingFor(
   return {
     reason:
       `waiting for a running member of the cluster with the id '${clusterId}', as the store ` +
-      `is empty. ${asked}. If a volume is missing, stop the node and mount it. To found a new ` +
+      `is empty. ${asked}. If a volume is missing, stop the node and mount it. To create a new ` +
       `cluster instead, start the nodes without ${FLAG}` +
       (hasFile ? ', and with a file that has another "cluster" and no "dataId"' : ""),
     topic: answers.map(({ url, kind }) => `${url} ${kind}`).join(),

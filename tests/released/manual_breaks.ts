@@ -14,6 +14,8 @@ export interface Break {
   readonly step: string;
 }
 
+const INIT = "run `dynamo admin init --url URL` once";
+
 export const BREAKS: readonly Break[] = [
   {
     file: "docs/recovery.md",
@@ -34,5 +36,31 @@ export const BREAKS: readonly Break[] = [
     shown: "remove n3 $access --yes\ndynamo admin remove n4 $access --yes",
     mended: "remove n3 $access --yes --force\ndynamo admin remove n4 $access --yes --force",
     step: "If a script removes or replaces a member while another is down",
+  },
+  {
+    file: "docs/operations.md",
+    shown: "run_node n1; run_node n2; run_node n3\n",
+    mended:
+      "run_node n1; run_node n2; run_node n3\ndynamo admin init --url http://127.0.0.1:9101\n",
+    step: INIT,
+  },
+  {
+    file: "docs/recovery.md",
+    shown: "ready n1 n2 n3 n4 n5\ncluster_id()",
+    mended: "dynamo admin init $access\ncluster_id()",
+    step: INIT,
+  },
+  {
+    file: "docs/recovery.md",
+    shown: "unset DYNAMO_CLUSTER_ID DYNAMO_RESTORED\nstart n1 n2 n3 n4 n5\n",
+    mended:
+      "unset DYNAMO_CLUSTER_ID DYNAMO_RESTORED\nstart n1 n2 n3 n4 n5\ndynamo admin init $access\n",
+    step: INIT,
+  },
+  {
+    file: "docs/security.md",
+    shown: "start $ids && ready $ids",
+    mended: "start $ids && dynamo admin init $access",
+    step: INIT,
   },
 ];
