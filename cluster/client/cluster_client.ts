@@ -125,6 +125,24 @@ export class ClusterClient {
   }
 
   /**
+   * Asks a node to create its cluster for as long as the nodes are `starting`, and returns that
+   * promise's result. Failed requests are ignored, as the node may not listen yet.
+   */
+  async initDuring<T>(node: Target, starting: Promise<T>): Promise<T> {
+    const started = new AbortController();
+    const { signal } = started;
+    const ask = async () => {
+      while (await this.ask(node, "POST /init", { signal }).catch(asFailure) instanceof Error) {
+        await pollDelay(signal);
+      }
+    };
+    const asking = ask().catch((error) => {
+      if (!signal.aborted) throw error;
+    });
+    return (await Promise.all([starting.finally(() => started.abort()), asking]))[0];
+  }
+
+  /**
    * Plans a membership change; nothing moves. Only the same node can commit the plan. `force` is
    * sent only if the node refuses the plan without it, so a plan that shows no risk cannot cause one.
    */

@@ -33,7 +33,7 @@ const ABOUT_OPERATOR_ACTS = {
 
 /** The acts that need nodes started by hand with `--peers`, each with its help text. */
 const ABOUT_LISTED_ACTS = {
-  refound: "all nodes of --peers start on empty directories, while the other members run",
+  refound: "all nodes of --peers start on empty directories and get `init`, while members run",
   lone: "a node starts without --peers on an empty directory, and takes writes before members call",
   unmounted: "several or all owners of a range start without their volumes, which come back later",
 } as const;

@@ -3,8 +3,8 @@
  * are two ways:
  *
  * - n1 creates the cluster, and the other nodes join with `--join`, one after another.
- * - As few nodes as the quorums allow create it together with `--peers`, and the others join with
- *   the same list.
+ * - As few nodes as the quorums allow create it together with `--peers` and `admin init`, and the
+ *   others join with the same list.
  */
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
 import { type ClusterConfig, fixedPart } from "../../lib/dynamo/types/config.ts";
@@ -193,7 +193,8 @@ export class HandStartedCluster {
     while (this.listed.length < Math.max(r, w, pr, pw)) {
       this.listed.push(this.addMember(this.program));
     }
-    await Promise.all(this.listed.map((node) => this.start(node)));
+    const starts = this.listed.map((node) => this.start(node));
+    await this.client.initDuring(this.founder, Promise.all(starts));
   }
 
   private async foundAlone(config: ClusterConfig): Promise<void> {

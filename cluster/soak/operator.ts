@@ -276,15 +276,17 @@ export class Operator {
   }
 
   /**
-   * The act `refound`: all nodes of `--peers` start on empty directories. They must find the
-   * running members again, and not create a second cluster.
+   * The act `refound`: all nodes of `--peers` start on empty directories, and an operator runs
+   * `admin init` by mistake. They must find the running members again, and not create a second
+   * cluster.
    */
   private async emptyFounders(nodes: readonly HandStartedNode[]): Promise<void> {
     const { cluster } = this.options;
     const idAt = async (node: HandStartedNode) =>
       (await cluster.client.ask(node, "GET /status")).clusterId;
     const clusterId = await idAt(cluster.founder);
-    await this.withoutVolumes(nodes, async () => {
+    await this.withoutVolumes(nodes, async (starting) => {
+      await cluster.client.initDuring(cluster.founder, starting);
       for (const node of nodes) {
         if (await idAt(node) === clusterId) continue;
         throw new CheckFailure(`${node.id} belongs to a second cluster`);
@@ -317,7 +319,8 @@ export class Operator {
     };
     const isLost = nodes.length === (await view.primaries(UNMOUNTED_KEY)).length;
     const isInDoubt = nodes.length >= Math.max(W_MIN, cluster.initialConfig.config.w);
-    await this.withoutVolumes(nodes, async () => {
+    await this.withoutVolumes(nodes, async (starting) => {
+      await starting;
       await this.probes.until(async () => {
         await requireNotAbsent();
         const { lost, missing = [] } = await view.losses() ?? {};
@@ -331,13 +334,13 @@ export class Operator {
   }
 
   /**
-   * Starts the nodes together on empty directories, and runs `check`. Then their real volumes come
-   * back one at a time, each after a repair, because a discarded directory must not have the only
-   * copy of a write.
+   * Starts the nodes together on empty directories, and runs `check`, which must await the starts.
+   * Then their real volumes come back one at a time, each after a repair, because a discarded
+   * directory must not have the only copy of a write.
    */
   private async withoutVolumes(
     nodes: readonly HandStartedNode[],
-    check: () => Promise<void>,
+    check: (starting: Promise<unknown>) => Promise<void>,
   ): Promise<void> {
     const { cluster } = this.options;
     await this.probes.requireRedundant();
@@ -351,8 +354,7 @@ export class Operator {
     await Promise.all(nodes.map((node) => node.end("SIGKILL")));
     await Promise.all([...missing.values()].map((volume) => volume.takeAway()));
     try {
-      await Promise.all(nodes.map((node) => cluster.start(node)));
-      await check();
+      await check(Promise.all(nodes.map((node) => cluster.start(node))));
       for (const node of nodes) {
         await mount(node);
         await this.probes.requireRedundant();

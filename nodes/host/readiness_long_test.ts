@@ -116,7 +116,7 @@ Deno.test("a refused certificate makes the node unready that has brought it, and
         ]),
       );
     const codes = async (place) => (await probe(site.url(place))).codes;
-    await Promise.all([0, 1, 2].map((place) => start(place, "CERT", "KEY", "CERT")));
+    await site.init([0, 1, 2].map((place) => start(place, "CERT", "KEY", "CERT")), files.CERT);
     for (const place of [0, 1, 2]) {
       await until("ready", async () => await codes(place) === "200 200 200");
     }

@@ -37,13 +37,13 @@ const silent = (node: number): PeerAnswer => ({ kind: "silent", url: at(node), r
 const refusing = (node: number): PeerAnswer => ({ kind: "refused", url: at(node), reason: "401" });
 
 function none(node: number, line = PEERS, id = `n${node}`): PeerAnswer {
-  const candidate = candidateOf(flagsOf(`--id ${id} ${line}`), id, `disk${node}`);
-  return { kind: "silent", url: at(node), reason: "", candidate };
+  const undecided = candidateOf(flagsOf(`--id ${id} ${line}`), id, `disk${node}`);
+  return { kind: "silent", url: at(node), reason: "", stance: "candidate", undecided };
 }
 
 function listening(node: number, line = PEERS): PeerAnswer {
   const undecided = candidateOf(flagsOf(`--id n${node} ${line}`), `n${node}`, `disk${node}`);
-  return { kind: "silent", url: at(node), reason: "it listens", undecided };
+  return { kind: "silent", url: at(node), reason: "it listens", stance: "listening", undecided };
 }
 
 const founding = started(`--id n1 ${PEERS}`, empty("disk1"), [none(2), none(3)]).remembered;
@@ -65,7 +65,7 @@ function ours(node: number, id?: string, memberStatus: MemberStatus = "member"):
 }
 
 function foreign(node: number): PeerAnswer {
-  const { initialConfig } = started(`--id x --port ${node}`, empty("foreign")).remembered;
+  const { initialConfig } = started(`--id x --port ${node} --n 3`, empty("foreign")).remembered;
   return { kind: "cluster", url: at(node), initialConfig };
 }
 
@@ -78,9 +78,9 @@ Deno.test("each node, with each disk and each set of answers, starts as the tabl
     ["n1", unused, [silent(2), silent(3)], /^wait: waiting for 'n2' .*, 'n3' /],
     ["n1", fresh, [none(2), listening(3)], /^wait: waiting for 'n3' at \S+ \(it listens\): /],
     ["n2", fresh, [listening(1, `${PEERS} --n 2`), silent(3)], /^refuse: .*--n is '2' there/],
-    ["n2", fresh, [none(1), none(3)], /^wait: waiting for 'n1' to found/],
-    ["n4", fresh, [none(1), none(2), none(3)], /^wait: waiting for 'n1' to found/],
-    ["n0", fresh, [none(1), none(2), none(3)], /^wait: waiting for 'n1' to found/],
+    ["n2", fresh, [none(1), none(3)], /^wait: no node of --peers has a cluster/],
+    ["n4", fresh, [none(1), none(2), none(3)], /^wait: no node of --peers has a cluster/],
+    ["n0", fresh, [none(1), none(2), none(3)], /^wait: no node of --peers has a cluster/],
     ["n1", fresh, [none(2), refusing(3)], /^refuse: Cannot ask 'n3' .*401/],
     [
       "n1",
@@ -154,6 +154,38 @@ Deno.test("an unused founding gives way to a list of several, and a stranger in 
   match(warnings.join(), /^\S+:3 of --peers belongs to another cluster/);
 });
 
+Deno.test("--peers grows a lone node with N=1 only with --n 1", () => {
+  const trial = { ...unused, holdsWrites: true };
+  const lone: PeerAnswer = { kind: "cluster", url: at(1), initialConfig: trial.initialConfig };
+  const members = [{
+    member: { id: "n2", url: at(2), weight: 1, dataId: "disk2" },
+    memberStatus: "member" as const,
+    version: 1,
+  }];
+  const state = { members, tokens: [], registers: [] };
+  const ofThree = started("--id n1 --port 1 --n 3", empty("lone")).remembered;
+  const table: [string, DiskMemory, PeerAnswer[], RegExp][] = [
+    [`n1 ${PEERS}`, trial, [none(2), none(3)], /^refuse: .* lone node, whose N=1 .* --n 1$/],
+    [`n1 ${PEERS} --cluster-id lone`, unused, [], /^refuse: .* lone node/],
+    [`n2 ${PEERS}`, empty("new"), [lone, none(3)], /^refuse: .*the store of 'n1' holds/],
+    [`n2 --peers n1=${at(1)}`, empty("new"), [lone], /^refuse: .* lone node/],
+    [`n1 ${PEERS} --n 1`, trial, [], /^member$/],
+    [`n2 ${PEERS} --n 1`, empty("new"), [lone], /^non-member$/],
+    [`n2 ${PEERS} --no-admit`, empty("new"), [lone], /^non-member$/],
+    [`n1 --peers n1=${at(1)}`, trial, [], /^member$/],
+    [`n1 ${PEERS}`, { ...trial, ...ofThree }, [], /^member$/],
+    [`n1 ${PEERS}`, { ...trial, membership: { state, marks: [] } }, [], /^member$/],
+    [`n3 ${PEERS}`, empty("new"), [{ ...lone, state }], /^non-member$/],
+  ];
+  for (const [row, [line, disk, answers, expected]] of table.entries()) {
+    const decision = decide(`--id ${line}`, disk, answers);
+    const outcome = decision.kind === "start"
+      ? decision.role
+      : `${decision.kind}: ${decision.reason}`;
+    match(outcome, expected, `row ${row}: ${outcome}`);
+  }
+});
+
 Deno.test("the founding records each founder's disk, weight and zone", () => {
   const line = `--id n1 ${PEERS} --zone a --seed s`;
   const answers = [none(2, `${PEERS} --zone b --weight 2`), none(3)];
@@ -202,6 +234,7 @@ Deno.test("a list that cannot work is refused before any peer is asked", () => {
   const lines: [string, boolean, RegExp][] = [
     [`--id n1 ${PEERS}`, false, /without the cluster's secret/],
     [`--id n1 --peers n1=${at(1)}`, true, /number of nodes in --peers must be at least 2/],
+    [`--id n1 --n 1 --peers n1=${at(1)}`, false, /without the cluster's secret/],
     [`--id n1 ${PEERS} --w 4`, true, /^w must be/],
   ];
   for (const [line, hasSecret, says] of lines) {

@@ -19,7 +19,7 @@ Deno.test("token: a new disk without it serves no key, also after a restart, unt
   withSite(async (site) => {
     const [token, admin] = [tokenFlags(site), adminOf(site)];
     // The third founder is started without the token.
-    await Promise.all(
+    await site.init(
       ["a", "b", "c"].map((disk, i) => site.start(disk, ...site.listed(i), ...i < 2 ? token : [])),
     );
     const isClosed = async (place: number) => {
@@ -85,7 +85,7 @@ Deno.test("token: nodes that have joined an open cluster stay open while the oth
 Deno.test("a deleted store: the node refuses writes, is not healthy, and an export saves the keys", () =>
   withSite(async (site) => {
     const [disks, admin] = [["a", "b", "c"], adminOf(site)];
-    const startAll = () => Promise.all(disks.map((disk, i) => site.start(disk, ...site.listed(i))));
+    const startAll = () => site.init(disks.map((disk, i) => site.start(disk, ...site.listed(i))));
     const isTold = (place: number) =>
       until(
         "it notices",

@@ -18,7 +18,7 @@ function filesIn(directory: string, prefix = ""): Map<string, string> {
 
 Deno.test("nodes with --cluster-id run only in that cluster", (t) =>
   withSite(async (site) => {
-    await Promise.all(["a", "b", "c"].map((disk, i) => site.start(disk, ...site.listed(i))));
+    await site.init(["a", "b", "c"].map((disk, i) => site.start(disk, ...site.listed(i))));
     deepEqual(await site.each(0, "PUT", "?w=3"), [200]);
     const { clusterId } = await site.status(0);
     const flag = ["--cluster-id", clusterId];
@@ -57,7 +57,7 @@ Deno.test("nodes with --cluster-id run only in that cluster", (t) =>
         await site.whole(place);
         equal((await site.status(place)).clusterId, clusterId);
       }
-      match(await site.stop("new2"), /To found a new cluster instead, .* without --cluster-id/);
+      match(await site.stop("new2"), /To create a new cluster instead, .* without --cluster-id/);
     });
 
     await t.step("a damaged store is set aside, and refilled from that cluster", async () => {

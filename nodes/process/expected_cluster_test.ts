@@ -47,7 +47,13 @@ function outcome(line: string, disk: DiskMemory, more?: Partial<StartFacts>): st
 const CANDIDATES = [2, 3].map((node): PeerAnswer => {
   const { flags } = factsOf(`--id n${node} ${PEERS}`, empty(""));
   const candidate = candidateOf(flags, `n${node}`, `disk${node}`);
-  return { kind: "silent", url: at(node), reason: "it has no cluster", candidate };
+  return {
+    kind: "silent",
+    url: at(node),
+    reason: "it has no cluster",
+    stance: "candidate",
+    undecided: candidate,
+  };
 });
 const founder = (id: string) => started(`--id n1 ${PEERS}`, empty(id), { answers: CANDIDATES });
 const [OURS, OTHER] = [founder("ours"), founder("other")];
@@ -65,7 +71,7 @@ Deno.test("an empty disk starts only in the cluster with the id, however the nod
         file,
         ...more,
       });
-    match(start({}), /^wait: .* 'ours'.* To found a new cluster instead, .* without --cluster-id/);
+    match(start({}), /^wait: .* 'ours'.* To create a new cluster instead, .* without --cluster-id/);
     match(start({ answers: CANDIDATES }), /^wait: .* \(it has no cluster\)/);
     match(start({ answers: [answerOf(OTHER, 2)] }), /^wait: .* \(its cluster has the id 'other'\)/);
     match(start({ callers: [answerOf(OTHER, 4)] }), /^wait: /);
@@ -100,7 +106,7 @@ Deno.test("a disk of the cluster waits for nobody, and keeps even an unused clus
   const answer = answerOf(OTHER, 2);
   equal(outcome(`--id n1 ${PEERS}`, LONE, { answers: [answer] }), "member of other");
   equal(
-    outcome(`--id n1 --cluster-id lone ${PEERS}`, LONE, { answers: [answer] }),
+    outcome(`--id n1 --cluster-id lone --n 1 ${PEERS}`, LONE, { answers: [answer] }),
     "member of lone",
   );
   const react = (line: string) =>

@@ -84,6 +84,12 @@ class Nodes {
     await Promise.all(ids.map((id) => this.start(id, args).says(READY)));
   }
 
+  /** Starts the founders, and creates their cluster, unless they find one. */
+  async create(ids = FOUNDERS, args: readonly string[] = []): Promise<void> {
+    const client = new ClusterClient({ secret: SECRET, fetch: directFetch(CERT) });
+    await client.initDuring(this.urls.n1!, this.startAll(ids, args));
+  }
+
   store(id: string): string {
     return `${this.directory}/${id}/node.sqlite3`;
   }
@@ -111,13 +117,21 @@ class Nodes {
     return (await (await directFetch(CERT)(`${this.urls[id]}/status`, {})).json()).claimed;
   }
 
-  /** Runs `dynamo admin` against a node, and returns what it prints. */
+  /** Runs `dynamo admin` against a node, and returns what it prints, followed by its exit code. */
   async admin(id: string, ...verb: string[]): Promise<string> {
-    const { stdout } = await new Deno.Command(Deno.execPath(), {
+    const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", `--config=${CONFIG}`, ADMIN, ...verb, "--url", this.urls[id]!],
-      env: { DYNAMO_SECRET: SECRET },
+      env: { DYNAMO_SECRET: SECRET, COLUMNS: "100" },
     }).output();
-    return new TextDecoder().decode(stdout);
+    const decoder = new TextDecoder();
+    return `${decoder.decode(stdout)}${decoder.decode(stderr)}exit ${code}`;
+  }
+
+  /** Starts the founders, and waits until each of them has heard that no other has a cluster. */
+  async startWaiting(): Promise<void> {
+    await Promise.all(
+      FOUNDERS.map((id) => this.start(id).says(/no node of --peers has a cluster/)),
+    );
   }
 
   async cluster(id: string) {
@@ -142,7 +156,7 @@ class Nodes {
 
   /** Founds a cluster that n4 joins. Returns its configuration. */
   async foundAndGrow(): Promise<InitialClusterConfig> {
-    await Promise.all([this.startAll(), this.startN4().says(/is admitted;/)]);
+    await Promise.all([this.create(), this.startN4().says(/is admitted;/)]);
     await until("the join to end", async () => {
       const client = new ClusterClient({ secret: SECRET, fetch: directFetch(undefined) });
       return (await client.transfers(this.urls.n4!)).left === 0;
@@ -197,7 +211,7 @@ test("one line founds a cluster, restarts a member, refills a disk and moves mem
   equal(await nodes.status("n3", "/ready"), 503);
   await nodes.start("n1", [], { DYNAMO_ZONE: "a" }).says(/waiting for 'n2' at [^']*$/);
   equal(await nodes.status("n1", "/kv/key", PUT), 503);
-  await nodes.startAll(["n2"]);
+  await nodes.create(["n2"]);
   await Promise.all([n3.says(READY), nodes.running.get("n1")!.says(READY)]);
   equal(n3.log.match(/waiting for 'n1' at .*, 'n2' at /g)?.length, 1);
   const { config, members } = (await nodes.cluster("n2")).initialConfig;
@@ -234,6 +248,84 @@ test("one line founds a cluster, restarts a member, refills a disk and moves mem
   }
 });
 
+test("nodes without their volumes wait, and only `admin init` creates a cluster, once", async (nodes) => {
+  // A request that is refused is not remembered: `startWaiting` would not end.
+  nodes.start("n1");
+  await nodes.start("n2").says(/mount the volumes.* Only for a new cluster.*admin init --url/);
+  await until(
+    "init names the missing node",
+    async () =>
+      /no cluster was created: waiting for 'n3' at [^']*\nexit 1$/.test(
+        await nodes.admin("n2", "init", "--timeout", "1000"),
+      ),
+  );
+  await nodes.start("n3").says(/no node of --peers has a cluster/);
+  await nodes.running.get("n1")!.says(/no node of --peers has a cluster/);
+  equal(await nodes.status("n1", "/init", { method: "POST" }), 401);
+
+  const inits = await Promise.all(FOUNDERS.map((id) => nodes.admin(id, "init")));
+  const ids = inits.map((text) => /3 members, N=3 R=2 W=2, id (\w+)\nexit 0$/.exec(text)?.[1]);
+  const clusterId = (await nodes.cluster("n1")).initialConfig.members[0]?.dataId;
+  deepEqual(ids, [clusterId, clusterId, clusterId], inits.join());
+  equal(await nodes.status("n3", "/kv/key?w=3&pw=3", PUT), 200);
+  match(await nodes.admin("n2", "init"), /nothing has changed: .* holds keys\nexit 1$/);
+
+  // One member waits beside the others, as it accepts none of them.
+  await nodes.kill("n3");
+  await nodes.start("n3", ["--cluster-id", "mistyped"], { DYNAMO_KV: nodes.store("unmounted") })
+    .says(/waiting for/);
+  match(await nodes.admin("n1", "status"), /^n3 +\S+ +waiting .*\[waiting\]\nNext: .* mount /ms);
+
+  await nodes.kill(...FOUNDERS);
+  const volumeOf = (id: string) => `${nodes.directory}/volume-${id}`;
+  for (const id of FOUNDERS) await Deno.rename(`${nodes.directory}/${id}`, volumeOf(id));
+  await nodes.startWaiting();
+  for (const id of FOUNDERS) equal(await nodes.status(id, "/kv/key?r=1"), 503);
+  match(await nodes.admin("n2", "status"), /\[waiting\]\nNext: .* mount .*admin init .*exit 1$/s);
+  for (const id of FOUNDERS) {
+    await nodes.wipe(id);
+    await Deno.rename(volumeOf(id), `${nodes.directory}/${id}`);
+  }
+  await nodes.startAll();
+  await until("the key is back", async () => await nodes.status("n1", "/kv/key") === 200);
+});
+
+test("`admin init` changes nothing if any listed node has a sign of a cluster", async (nodes) => {
+  const requireRefusal = async (says: RegExp) => {
+    for (const id of ["n1", "n3"]) {
+      const text = await nodes.admin(id, "init");
+      match(text, /no cluster was created: .*\nexit 1$/);
+      match(text, says);
+    }
+    for (const id of FOUNDERS) equal(await nodes.status(id, "/status"), 503);
+  };
+  await nodes.startWaiting();
+  for (const [flag, value] of [["--cluster-id", "other"], ["--restored", "monday"]]) {
+    await nodes.kill("n3");
+    await nodes.start("n3", [flag, value]).says(/waiting for/);
+    await requireRefusal(new RegExp(`'n3'.* its ${flag} ${value}`));
+  }
+  // The file beside the store shows that n3 has been a member.
+  await nodes.kill("n3");
+  const known = { id: "n3", urls: [nodes.urls.n1], hasJoined: true };
+  await Deno.writeTextFile(`${nodes.store("n3")}.peers`, JSON.stringify(known));
+  await nodes.start("n3").says(/waiting for a peer of 'n3'/);
+  await requireRefusal(/delete \S+\.peers/);
+});
+
+test("the store of a lone node is refused with --peers, and keeps its keys", async (nodes) => {
+  const alone = () =>
+    nodes.start("n1", ["--port", new URL(nodes.urls.n1!).port], { DYNAMO_PEERS: "" }).says(READY);
+  await alone();
+  equal(await nodes.status("n1", "/kv/trial", PUT), 200);
+  equal(await nodes.start("n2").ended, 2);
+  await nodes.kill("n1");
+  equal(await nodes.start("n1").ended, 2);
+  for (const id of ["n1", "n2"]) match(nodes.running.get(id)!.log, /N=1 cannot change/);
+  await alone();
+  equal(await nodes.status("n1", "/kv/trial"), 200);
+});
+
 test("a node that is not listed joins, but not again after it has left or was removed", async (nodes) => {
   const args = ["--url", nodes.urls.n4!];
   const client = new ClusterClient({ secret: SECRET, fetch: directFetch(undefined) });
@@ -249,7 +341,7 @@ test("a node that is not listed joins, but not again after it has left or was re
   };
   const n4 = nodes.start("n4", args);
   await n4.says(/'n4' is not in --peers/);
-  await nodes.startAll();
+  await nodes.create();
   await n4.says(/is admitted;/);
   await until("n2 to know n4", async () => await statusOfN4() === "member");
 
@@ -286,7 +378,7 @@ test("a kill at each step of the founding leaves one cluster", async (nodes) => 
   await Promise.all(["n1", "n2"].map((id) => nodes.start(id).says(/waiting for 'n3' at [^']*$/)));
   await nodes.kill("n1", "n2");
   // Only the founder has written to its disk, and one of the other nodes has lost its disk since.
-  await nodes.startAll();
+  await nodes.create();
   const founded = (await nodes.cluster("n1")).initialConfig;
   await Promise.all([cutAfter("n1", 1), cutAfter("n2", 0), nodes.wipe("n3")]);
   await Promise.all(["n2", "n3"].map((id) => nodes.start(id).says(/waiting for 'n1'/)));
@@ -307,7 +399,7 @@ test("founders on empty disks go back to the members that call them", async (nod
 
   // The founders start at the same moment, and listen for members for ten seconds at most.
   await wipeFounders();
-  await nodes.startAll(FOUNDERS, ["--gossip-interval-ms", "4000"]);
+  await nodes.create(FOUNDERS, ["--gossip-interval-ms", "4000"]);
   doesNotMatch(logs(), /founded a cluster/);
   equal(
     (await nodes.cluster("n1")).initialConfig.members[0]?.dataId,
@@ -322,13 +414,14 @@ test("founders on empty disks go back to the members that call them", async (nod
   await nodes.start("n2").says(/waiting for the cluster of 'n4' at .* delete \S+\.peers/);
   await nodes.start("n3").says(/waiting for/);
   await nodes.start("n1").says(/waiting for 'n2' at \S+ \([^(]*cluster of 'n4'[^(]*\): /);
+  match(await nodes.admin("n3", "init"), /no cluster was created: .*cluster of 'n4'.*\nexit 1$/);
   await nodes.startN4().says(READY);
   await nodes.untilFoundersAreBack(initialConfig);
   doesNotMatch(logs(), /founded a cluster/);
 
-  // No member calls the founders until they have founded a new cluster, which no client has used.
+  // No member calls the founders until `init` has created a new cluster, which no client has used.
   await Promise.all([nodes.kill("n4"), wipeFounders()]);
-  await nodes.startAll();
+  await nodes.create();
   await nodes.requireOneCluster();
   const second = (await nodes.cluster("n1")).initialConfig.members[0]?.dataId;
   await nodes.startN4().says(READY);
@@ -337,7 +430,7 @@ test("founders on empty disks go back to the members that call them", async (nod
 
   // If the founders' new cluster holds a write, they keep that cluster.
   await Promise.all([nodes.kill("n4"), wipeFounders()]);
-  await nodes.startAll();
+  await nodes.create();
   await nodes.requireOneCluster();
   equal(await nodes.status("n1", "/kv/theirs?w=3", PUT), 200);
   nodes.startN4();
@@ -364,14 +457,14 @@ test("founders on empty disks go back to the members that call them", async (nod
 });
 
 test("a second cluster without keys goes back to one of the same size that has some", async (nodes) => {
-  await nodes.startAll();
+  await nodes.create();
   await nodes.requireOneCluster();
   const { initialConfig } = await nodes.cluster("n1");
   equal(await nodes.status("n1", "/kv/old?w=3", PUT), 200);
   await nodes.kill(...FOUNDERS);
   await Deno.rename(`${nodes.directory}/n3`, `${nodes.directory}/volume`);
   await Promise.all(["n1", "n2"].map((id) => nodes.wipe(id)));
-  await nodes.startAll();
+  await nodes.create();
   await nodes.requireOneCluster();
   equal(await nodes.status("n1", "/kv/old?r=3&pr=3"), 404, "hole 11 of docs/guarantees.md");
 
@@ -395,7 +488,7 @@ test("calls of strangers do not hinder a founding", async (nodes) => {
     const others = [{ to: "n9" }, { cluster: "other" }, { sender: "n3" }, { sender: null }];
     for (const changes of others) await nodes.callAsN4(id, changes);
   }
-  await nodes.startAll(["n3"]);
+  await nodes.create(["n3"]);
   await nodes.running.get("n1")!.says(/founded a cluster/);
 });
 
@@ -417,7 +510,7 @@ test(
       equal(await n2.ended, 2);
       match(n2.log, says);
     }
-    await nodes.startAll(["n2", "n3"], tls);
+    await nodes.create(["n2", "n3"], tls);
     await n1.says(READY);
     deepEqual((await nodes.cluster("n3")).initialConfig, (await nodes.cluster("n1")).initialConfig);
   },

@@ -1,7 +1,9 @@
 /** For tests: a group of nodes that are started by hand, as real processes. */
 import { deepEqual, equal } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { ClusterClient } from "../../cluster/client/cluster_client.ts";
 import { withDirectory } from "../../tests/support/live_cluster.ts";
+import { directFetch } from "../client/direct_fetch.ts";
 import { freePorts } from "../system/ports.ts";
 import { start, type Started } from "./node_under_test.ts";
 import { until as untilHolds } from "../../tests/support/until.ts";
@@ -28,6 +30,12 @@ class Site {
 
   async start(disk: string, ...flags: string[]): Promise<void> {
     this.running.set(disk, await start(this.directory, this.args(disk, flags)));
+  }
+
+  /** Creates the cluster of the nodes that are starting with {@link listed}. */
+  async init(starts: readonly Promise<void>[], ca?: string): Promise<void> {
+    const client = new ClusterClient({ secret: "the-cluster's-secret", fetch: directFetch(ca) });
+    await client.initDuring(this.url(0), Promise.all(starts));
   }
 
   reload(disk: string): void {

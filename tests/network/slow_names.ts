@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createSocket } from "node:dgram";
 import { join } from "node:path";
+import { ClusterClient } from "../../cluster/client/cluster_client.ts";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
 import { runByHand } from "../../cluster/soak/hand_started_node.ts";
 import { until } from "../support/until.ts";
@@ -98,7 +99,9 @@ Deno.writeTextFileSync("secret", "the-secret-of-this-test");
 try {
   const startedAtMs = performance.now();
   for (const node of [1, 2, 3]) start(node);
-  await untilLogged(1, /founded a cluster/);
+  // The request goes to n2, which must look up the name of n1 to pass it on.
+  const client = new ClusterClient({ secret: "the-secret-of-this-test" });
+  await client.initDuring("http://127.0.0.1:9102", untilLogged(1, /founded a cluster/));
   // The founders must wait at least as long as a lookup takes, because the members of an existing
   // cluster would need that long to call them.
   assert.ok(performance.now() - startedAtMs > 3_000 + 2 * LOOKUP_MS, "the founders did not listen");

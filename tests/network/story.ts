@@ -160,7 +160,7 @@ async function foundThree(): Promise<void> {
   for (const [i, id] of ["a", "b", "c"].entries()) {
     await three.addHost(id, ADDRESSES[6 + i] as string);
   }
-  await Promise.all(["c", "a", "b"].map((id) => start(three, id)));
+  await Promise.all([...["c", "a", "b"].map((id) => start(three, id)), three.admin("init")]);
   await three.untilHealthy();
 }
 

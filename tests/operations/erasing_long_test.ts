@@ -58,7 +58,7 @@ class Cluster {
       export DYNAMO_SEED=erasing DYNAMO_DRAIN_MS=0 DYNAMO_GOSSIP_INTERVAL_MS=100
       access="--url http://127.0.0.1:9101" ids="${this.ids.join(" ")}"
       ${FUNCTIONS}
-      start $ids; ready $ids`);
+      start $ids; dynamo admin init $access`);
   }
 
   async write(key: string, value: string, context?: string): Promise<void> {

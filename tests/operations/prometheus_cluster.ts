@@ -4,6 +4,7 @@
  */
 import { equal, notEqual } from "node:assert/strict";
 import { join } from "node:path";
+import { ClusterClient } from "../../cluster/client/cluster_client.ts";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
 import { runByHand } from "../../cluster/soak/hand_started_node.ts";
 import { directFetch } from "../../nodes/client/direct_fetch.ts";
@@ -184,7 +185,8 @@ export function withScrapedCluster(
     try {
       cluster.startPrometheus();
       for (const id of cluster.ids) cluster.start(id);
-      await cluster.untilHealthy();
+      const client = new ClusterClient({ secret: SECRET, fetch: directFetch(cluster.ca.cert) });
+      await client.initDuring(`https://${cluster.address("n1")}`, cluster.untilHealthy());
       await work(cluster);
     } catch (error) {
       console.error(cluster.log.split("\n").slice(-40).join("\n"));

@@ -1,9 +1,10 @@
 /**
  * Tests that following the advice of `admin status` clears each finding and keeps the data. Other
  * findings are in `advice_test.ts`, `backlog_long_test.ts`, `possible_loss_test.ts` and
- * `wrong_clock_test.ts` of `lib/simulation`, `snapshots_test.ts` and `merged_disks_long_test.ts`.
+ * `wrong_clock_test.ts` of `lib/simulation`, `snapshots_test.ts`, `merged_disks_long_test.ts` and
+ * `founding_long_test.ts`.
  */
-import { deepEqual, doesNotMatch, match } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { STEPS } from "../../lib/health/steps.ts";
@@ -19,7 +20,13 @@ const IN_SIMULATOR = [
   ...["loss-possible", "clock-differs"],
 ];
 const PLAIN = "http://127.0.0.1";
-const followed = new Set([...IN_SIMULATOR, "restore-apart", "restore-name-used", "dot-reused"]);
+const followed = new Set([
+  ...IN_SIMULATOR,
+  "restore-apart",
+  "restore-name-used",
+  "dot-reused",
+  "waiting",
+]);
 
 /**
  * Declares a test in which one cluster goes through the stories in turn. A story has a name, a
@@ -87,7 +94,7 @@ async function strayFromCluster(it) {
 stories(
   "flags and files",
   PLAIN,
-  (it) => it.startAll(() => ({ "siblings-warn": 3, ...NO_REPAIR })),
+  (it) => it.create(() => ({ "siblings-warn": 3, ...NO_REPAIR })),
   ["a member has missed writes", async (it) => {
     await it.stop("n3");
     await it.write("n1", 30);
@@ -159,7 +166,7 @@ stories(
 stories(
   "disks",
   PLAIN,
-  (it) => it.startAll(() => ({ ...NO_REPAIR, "allow-faults": true, "timeout-ms": 1_000 })),
+  (it) => it.create(() => ({ ...NO_REPAIR, "allow-faults": true, "timeout-ms": 1_000 })),
   ["a disk fails", async (it) => {
     const body = new TextEncoder().encode(JSON.stringify({ disk: { failing: 1 } }));
     await it.call("n3", "/faults", { method: "PUT", body });
@@ -246,7 +253,7 @@ stories(
   ],
 );
 
-stories("releases", PLAIN, (it) => it.startAll(), [
+stories("releases", PLAIN, (it) => it.create(), [
   "a member reports a release that is too old",
   async (it) => {
     const status = { ...await (await it.call("n3", "/status")).json(), version: "0.6.0" };
@@ -295,21 +302,19 @@ stories(
     async (it) => {
       await it.start("n2", { peers: null });
       await it.write("n2");
-      await it.startAll(() => ({ peers: it.peers() }), ["n1", "n2"]);
+      await it.startAll(() => ({ peers: it.peers(), n: 1 }), ["n1", "n2"]);
     },
     merge("other-cluster", (it) => it.empty()),
     [
       "single-copy n1,n2",
-      /save .* Stop all nodes.* --peers on empty ones.* run/,
+      /export .* import that file into a new cluster/,
       async (it, next) => {
-        match(it.nodes.get("n2").logged(), /N=1 from an earlier start, so --peers founds none/);
         const metrics = await (await it.call("n2", "/metrics")).text();
         match(metrics, /^dynamo_warnings\{code="single-copy".* 1$/m);
         await it.run(next, "export");
         await it.stop(...ALL);
-        await it.startAll(() => it.empty());
-        await it.untilReady();
-        await it.run(next, "import");
+        await it.create(() => ({ ...it.empty(), n: null }));
+        equal((await it.admin("import --in all.jsonl")).code, 0);
       },
     ],
   ],
@@ -337,7 +342,7 @@ stories(
   "https://localhost",
   (it) => {
     it.file("ca", ca.cert);
-    return it.startAll((id) => tlsFlags(it, id));
+    return it.create((id) => tlsFlags(it, id));
   },
   ["one ends soon", (it) => it.reload("n3", issue({ endsInMs: DAY_MS })), [
     "certificate-expiring n3",
@@ -394,7 +399,7 @@ stories(
   "cold backups",
   PLAIN,
   (it) =>
-    it.startAll(() => ({
+    it.create(() => ({
       "n": 2,
       // With this seed, some ranges are owned only by n2 and n3.
       "seed": 1,

@@ -108,6 +108,13 @@ export class AdvisedCluster {
     await Promise.all(starts);
   }
 
+  /** Starts all nodes, whose disks are empty, and creates their cluster with `admin init`. */
+  async create(changes?: (id: string) => Flags): Promise<void> {
+    const init = this.admin(`init ${this.hasTls ? "--ca ca" : ""}`);
+    const [{ code, stderr }] = await Promise.all([init, this.startAll(changes)]);
+    equal(code, 0, stderr);
+  }
+
   async stop(...ids: string[]): Promise<void> {
     await Promise.all(ids.map(async (id) => {
       await this.nodes.get(id)?.end("SIGTERM");

@@ -15,7 +15,7 @@ const V8_FLAGS = [
   // random.
   "--initial-old-space-size=1024",
 ];
-const SECRET = crypto.randomUUID();
+export const SECRET = crypto.randomUUID();
 
 export class CountedNode {
   private readonly child: Deno.ChildProcess;

@@ -12,9 +12,10 @@ import type { BenchOperation } from "../../../cli/bench/load.ts";
 import { callAlone, type CallData, callTogether } from "../../../cli/bench/node_calls.ts";
 import { OPERATIONS } from "../../../cli/bench/rounds.ts";
 import { onStopSignal } from "../../../cli/bench/stop_signal.ts";
+import { ClusterClient } from "../../../cluster/client/cluster_client.ts";
 import { freePorts } from "../../../nodes/system/ports.ts";
 import { bundledNode } from "../checkouts.ts";
-import { CountedNode } from "./counted_node.ts";
+import { CountedNode, SECRET } from "./counted_node.ts";
 
 interface Load {
   readonly clients: number;
@@ -108,7 +109,13 @@ class CountedCluster {
       const flags = ["--id", id, "--peers", peers, "--kv", join(directory, id), "--seed", "count"];
       this.nodes.push(new CountedNode(checkout, [program, ...flags, ...RARE_JOBS_OFF]));
     }
-    while (!this.nodes.every(({ isReady }) => isReady)) await this.step();
+    const untilReady = async () => {
+      while (!this.nodes.every(({ isReady }) => isReady)) await this.step();
+    };
+    await new ClusterClient({ secret: SECRET }).initDuring(
+      `http://${HOST}:${ports[0]}`,
+      untilReady(),
+    );
     for (let i = 0; i < CLIENTS_MAX; i++) {
       const port = ports[i % ports.length] as number;
       this.clients.push(await HttpConnection.open(HOST, port));
