@@ -15,14 +15,14 @@ import { pick } from "../../dynamo/types/random.ts";
 import type { FaultKind } from "../../faults/faults.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
-import { MOMENTS, type Sign } from "./moments.ts";
+import { BACKGROUND_SIGNS, MOMENTS, type Sign } from "./moments.ts";
 import { type Disruption, type Draft, FORMS, type Plot, timed } from "./plot.ts";
 import type { Role } from "./roles.ts";
 
 type Family = readonly Disruption[];
 
 /** Returns a list in which each entry appears as many times as its weight, for use with `pick`. */
-function weighted<T extends string>(weights: Partial<Record<T, number>>): T[] {
+export function weighted<T extends string>(weights: Partial<Record<T, number>>): T[] {
   return Object.entries(weights).flatMap(([each, weight]) =>
     Array<T>(weight as number).fill(each as T)
   );
@@ -108,8 +108,6 @@ const TARGETS = [
   ...weighted<Role>({ sender: 1, receiver: 1, "last hit": 1 }),
 ];
 const GAPS = weighted<Draft["gap"]>({ short: 2, medium: 5, long: 1 });
-
-const { write: _, ...BACKGROUND_MOMENTS } = MOMENTS;
 
 export class Grammar {
   /**
@@ -278,7 +276,7 @@ export class Grammar {
     const likely = signsCausedBy(before);
     const signs = likely.length > 0 && chance(random, 0.65)
       ? [pick(random, likely)]
-      : Object.values(BACKGROUND_MOMENTS).flat().filter(() => chance(random, 0.5));
+      : BACKGROUND_SIGNS.filter(() => chance(random, 0.5));
     const isRecast = step.role !== "spare" && chance(random, 0.6);
     const role = isRecast ? pick<Role>(random, ["sender", "receiver"]) : step.role;
     return { ...step, role, cue: { signs, nth: pick(random, [1, 1, 2, 3, 8]) } };

@@ -10,8 +10,6 @@
  * It decides for each *kind* of message or access, when it first sees one. Deciding for each
  * message would hardly ever pick the one hint among a thousand heartbeats.
  */
-import { isWithin } from "../../dynamo/ring/ownership.ts";
-import { positionOf } from "../../dynamo/ring/position.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import type { Fault, FaultKind, Held, HoldFault } from "../../faults/faults.ts";
@@ -23,7 +21,7 @@ import type { Act } from "../workload/workload_plan.ts";
 import type { World } from "../world/world.ts";
 import type { Span } from "./acts.ts";
 import { isOfReaping, type Milestone, MILESTONES, type Reached, reachedBy } from "./milestones.ts";
-import { signOf } from "./moments.ts";
+import { keysOf, signOf } from "./moments.ts";
 import type { HoldOptions } from "./plot.ts";
 
 /** The director's methods with which the holder adds faults and requests to the run's scenario. */
@@ -184,13 +182,7 @@ export class Holder {
 
   /** Picks one of the keys that a call is about, from its list of keys or from its range. */
   private someKeyOf(effect: Effect): string | undefined {
-    if (effect.kind !== "call") return undefined;
-    const { request } = effect;
-    const keys = "keys" in request
-      ? request.keys.map(([key]) => key)
-      : this.keys.filter((key) =>
-        "epoch" in request && isWithin(positionOf(key), request.start, request.end)
-      );
+    const keys = effect.kind === "call" ? keysOf(effect.request, this.keys) : [];
     return keys.length === 0 ? undefined : pick(this.random, keys);
   }
 
