@@ -4,6 +4,7 @@
  */
 import type { Replica } from "../dynamo/replica.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
+import { KNOBS } from "../dynamo/types/knobs.ts";
 import type { Life } from "../dynamo/types/life.ts";
 import { clocksMs } from "../faults/fault_traits.ts";
 import type { Scenario } from "./scenario/scenario.ts";
@@ -66,11 +67,14 @@ export function healsItself({ config }: Scenario): boolean {
 
 /**
  * True if all tombstones must be reaped before the run ends. Only after reaping can a resurrected
- * key be detected. A run does not wait for a grace time that takes most of its time limit.
+ * key be detected. A run does not wait for a grace time that takes most of its time limit, nor if
+ * clocks have jumped so far that reaping waits for their correction, which never comes.
  */
 export function mustReap(scenario: Scenario): boolean {
   const { reapIntervalMs, tombstoneGraceMs } = scenario.config;
-  return reapIntervalMs > 0 && healsItself(scenario) &&
+  const { clockOffsetMsMax } = { ...KNOBS, ...scenario.knobs };
+  const jumps = scenario.faults.filter(({ kind }) => kind === "clock-jump");
+  return reapIntervalMs > 0 && healsItself(scenario) && clocksMs(jumps) <= clockOffsetMsMax &&
     hasTimeFor(tombstoneGraceMs, scenario);
 }
 

@@ -46,3 +46,12 @@ Deno.test("clocks: reaping waits for a grace time after the correction, also acr
 Deno.test("clocks: a difference below the limit holds nothing back", () => {
   assert.equal(afterDeletes([wrong("n1", -LIMIT_MS / 2, 39_000)])(15_000), 0);
 });
+
+Deno.test("clocks: no reaping is demanded beside a clock that has jumped for good", () => {
+  const jump = { kind: "clock-jump", atMs: 0, node: "n1", byMs: 2 * LIMIT_MS };
+  const scenario = scenarioOf(3, CONFIG, [jump], each("put", 500), each("delete-blind", 1_000));
+  assert.deepEqual(
+    play({ knobs: { clockOffsetMsMax: LIMIT_MS }, ...scenario }).end().violations,
+    [],
+  );
+});
