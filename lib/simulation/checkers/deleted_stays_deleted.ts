@@ -14,9 +14,10 @@
  * 2. n4 hands v to n1, so v is back.
  * 3. A client deletes the key again, and at the end nothing looks wrong.
  *
- * Third, no tombstone is reaped while a late copy of its value would still be accepted, whether or
- * not the run has such a copy in the network.
+ * Third, no tombstone is reaped too early: while a member's disk still has its value, or while a
+ * late copy of the value would still be accepted, whether or not the run has one in the network.
  */
+import type { NodeId } from "../../dynamo/types/ids.ts";
 import { plural } from "../../text/format.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { type Operation, precedes } from "../workload/history.ts";
@@ -73,13 +74,26 @@ export const deletedStaysDeleted: Checker = {
   },
 };
 
-function earlyReapings({ history, news, record }: Evidence): Finding[] {
+function earlyReapings({ history, news, nodes, record, scenario }: Evidence): Finding[] {
+  const { earlyReapings, survivors } = record.endings;
+  // Only a founder that never leaves is sure to be known to the reaping node, and so to be asked.
+  const isAsked = (id: NodeId | undefined): boolean =>
+    scenario.nodes.some((founder) => founder.id === id) &&
+    ![...news.absences, ...news.removals].some(({ node }) => node === id);
+  const reapings = [
+    ...earlyReapings.map((each) => ({
+      ...each,
+      why: "it would still have accepted a late copy of",
+    })),
+    ...survivors.filter(({ holder }) => isAsked(nodes[holder]))
+      .map((each) => ({ ...each, why: `${nodes[each.holder]} still had` })),
+  ];
   // Reapings are judged only until the first rollback. An older disk brings back its own era, and
   // values that the reaping node could not ask about.
   const until = news.rollbacks[0]?.at ?? Infinity;
-  return record.endings.earlyReapings.filter(({ at }) => at < until).map(({ node, write, at }) => ({
+  return reapings.filter(({ at }) => at < until).map(({ node, write, at, why }) => ({
     message: `${node} reaped what had replaced ${labelOf(history.get(write))} at ${at} µs, ` +
-      "although it would still have accepted a late copy of that put",
+      `although ${why} that put`,
     key: history.get(write).key,
     operations: [write],
     at,

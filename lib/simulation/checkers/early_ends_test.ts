@@ -60,6 +60,15 @@ Deno.test("a tombstone does not go while a late copy would be accepted", () => {
   );
 });
 
+Deno.test("a tombstone is not reaped while a stand-in has its value", () => {
+  const config = { ...REAPING, sloppy: true, hintedHandoff: true, handoffIntervalMs: 20_000 };
+  const acts = [each("put", 100, {}, ["k1"]), each("delete", 1_000, {}, ["k1"])];
+  // The stand-in loses its disk before the handoff, so the value never comes back.
+  const faults = [lags("n2", 800), { kind: "wipe", node: "n3", atMs: 5_000, downMs: 0 }];
+  const message = /although n3 still had that put/;
+  assertFound(without("reap-other-copy"), message, 4, config, faults, ...acts);
+});
+
 Deno.test("eras from before the loss of all disks make no reaping early", () => {
   const faults = [
     ...["n1", "n2", "n3"].map((node) => ({ kind: "wipe", node, atMs: 4_000, downMs: 0 })),

@@ -29,6 +29,8 @@ export class EndingLog {
    * would still have accepted a late copy of the write.
    */
   readonly earlyReapings: Ending[] = [];
+  /** The values that were still on a disk when their tombstone was reaped. `holder` is an index. */
+  readonly survivors: (Ending & { readonly holder: number })[] = [];
   /** For each doubt, by its id, the first time at which some disk recorded its end. */
   readonly doubts = new Map<string, number>();
   private readonly eras = new Map<NodeId, number>();
@@ -76,9 +78,18 @@ export class EndingLog {
 
   /**
    * Logs that the node has reaped the tombstone, or the clock entries, that replaced these writes.
+   * `others` has the key's records on the other disks, by node index.
    */
-  onReaped(node: NodeId, replaced: Iterable<number>, at: number): void {
+  onReaped(
+    node: NodeId,
+    replaced: Iterable<number>,
+    at: number,
+    others?: ReadonlyMap<number, Holding>,
+  ): void {
     for (const write of replaced) {
+      for (const [holder, { descent }] of others ?? []) {
+        if (descent.writes.includes(write)) this.survivors.push({ node, holder, write, at });
+      }
       const erasSince = (this.eras.get(node) ?? 0) - (this.readableIn.get(write) ?? -Infinity);
       if (erasSince < ERAS_ACCEPTED) this.earlyReapings.push({ node, write, at });
     }

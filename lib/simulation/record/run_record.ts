@@ -262,7 +262,7 @@ export class RunRecord implements Witness {
       for (const write of deleted) this.copies.reaped.add(write);
       this.copies.onReaped(id, key, at);
       this.expiries.onRemoved(id, key, lost.siblings, at);
-      this.endings.onReaped(id, deleted, at);
+      this.endings.onReaped(id, deleted, at, this.holdings.get(key));
     }
   }
 
