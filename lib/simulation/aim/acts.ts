@@ -138,6 +138,10 @@ export function faultsAt(
   if (disruption === "flaky-disk") {
     return [{ kind: "disk-failing", ...rare, node, operations: "both" }];
   }
+  if (disruption === "failing-stores" || disruption === "failing-loads") {
+    const operations = disruption === "failing-stores" ? "stores" : "loads";
+    return [{ kind: "disk-failing", atMs, forMs, node, operations, probability: 1 }];
+  }
   if (disruption === "crash-loop") {
     const restart = (): Fault => ({
       kind: "restart",

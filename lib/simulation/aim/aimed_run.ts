@@ -22,7 +22,7 @@ import type { ClientBehaviour, KeyBehaviour } from "./acts.ts";
 import { Director } from "./director.ts";
 import { Grammar } from "./grammar.ts";
 import { LateGrammar } from "./late_grammar.ts";
-import { THEMES } from "./themes.ts";
+import { THEMES, WINDOWS } from "./themes.ts";
 
 interface Aim {
   readonly kinds: readonly FaultKind[];
@@ -57,6 +57,10 @@ export const QUORUMS = [
 const LATENCIES = ["all=1", "all=uniform(0,5)", "all=exp(0.3)", "uniform(0,5);other=uniform(5,25)"];
 /** The share of the plots that are late plots, which hold messages and disk accesses back. */
 const LATE_SHARE = 0.55;
+/** The share of the late plots that are about a window (`themes.ts`). */
+const WINDOW_SHARE = 0.28;
+/** The share of the other runs that have mishaps (`mishaps.ts`). */
+const MISHAP_SHARE = 0.35;
 const TIMEOUT_MS = 200;
 /** A request timeout that is long enough for a request to outlast two eras. */
 const LONG_TIMEOUT_MS = 1_000;
@@ -69,7 +73,9 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
   const { isCalm, isChurn } = aim;
   const kinds = aim.kinds.filter((kind) => !isCalm || FAULTS[kind].checks.writeable !== "excused");
   const isLate = kinds.includes("hold") && !isChurn && chance(random.child("late"), LATE_SHARE);
-  const [about, theme] = isLate ? pick(random, Object.entries(THEMES)) : [];
+  const themes = chance(random.child("window"), WINDOW_SHARE) ? WINDOWS : THEMES;
+  const [about, theme] = isLate ? pick(random, Object.entries(themes)) : [];
+  const isWindow = theme?.isWindow === true;
   const plot = theme === undefined
     ? new Grammar(random.child("plot"), kinds, isChurn).plot()
     : new LateGrammar(random.child("plot"), kinds, isChurn).plotAbout(theme);
@@ -95,7 +101,7 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
       ...theme?.config,
       ...aim.config,
     },
-    knobs: drawKnobs(random.child("knobs"), isCalm),
+    knobs: isWindow ? {} : drawKnobs(random.child("knobs"), isCalm),
     network: { latency: isCalm ? "all=uniform(0,3)" : pick(random, LATENCIES) },
     disk: isCalm ? { store: "uniform(0,2)" } : drawDisk(random),
     durationMs: Math.max(...plot.flat().map(({ endMs }) => endMs)) + TIMEOUT_MS,
@@ -109,8 +115,10 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
     plot.flat().some(({ does }) => does.startsWith("clock"));
   const isPatient = chance(random, isTimed ? 0.6 : 0.05) &&
     timeoutMsMax(scenario.config) >= LONG_TIMEOUT_MS;
-  const behaviour = drawBehaviour(random, scenario.config, { isCalm, isPatient, isLate });
+  const traits = { isCalm, isPatient, isLate, isWindow };
+  const behaviour = drawBehaviour(random, scenario.config, traits);
   const director = new Director(scenario, behaviour, random.child("cast"), options);
+  if (isWindow || chance(random.child("mishaps"), MISHAP_SHARE)) director.allowMishaps(kinds);
   for (const round of plot) director.play(round);
   director.finish();
   return director.run;
@@ -143,10 +151,12 @@ export function drawSettings(random: SeededRandom, isCalm: boolean): Partial<Clu
   };
 }
 
+type Traits = Record<"isCalm" | "isPatient" | "isLate" | "isWindow", boolean>;
+
 function drawBehaviour(
   random: SeededRandom,
   config: ClusterConfig,
-  { isCalm, isPatient, isLate }: Record<"isCalm" | "isPatient" | "isLate", boolean>,
+  { isCalm, isPatient, isLate, isWindow }: Traits,
 ): ClientBehaviour {
   const { n, sloppy, reapIntervalMs } = config;
   const drawOptions = (): RequestOptions => {
@@ -167,7 +177,11 @@ function drawBehaviour(
     // a delete covers.
     ...chance(random, blindShare) ? ["delete-blind", "delete-blind"] as const : [],
   ];
-  const keys = Array.from({ length: isLate ? 16 : pick(random, [6, 12, 24]) }, (_, i) => {
+  // Each key is one trial. A window of reaping comes only once or twice in a run, and few of its
+  // trials have both rare events in it.
+  const windowKeys = reapIntervalMs > 0 ? 80 : 24;
+  const lateKeys = isWindow ? windowKeys : 16;
+  const keys = Array.from({ length: isLate ? lateKeys : pick(random, [6, 12, 24]) }, (_, i) => {
     const heat = { reads: pick(random, [0.3, 0.7, 1]), writes: pick(random, [0.3, 0.7, 1]) };
     return [`k${i}`, { options: drawOptions(), writes: drawWrites(), heat }] as const;
   });

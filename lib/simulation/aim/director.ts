@@ -15,6 +15,7 @@ import type { Act, ScriptedOperation } from "../workload/workload_plan.ts";
 import { type ClientBehaviour, faultsAt, listsAt, requestsAt, type Span } from "./acts.ts";
 import { FAMILIES } from "./grammar.ts";
 import { Holder } from "./holder.ts";
+import { Mishaps } from "./mishaps.ts";
 import { signOf } from "./moments.ts";
 import type { Disruption, Step } from "./plot.ts";
 import { nodesIn, type Scene } from "./roles.ts";
@@ -30,6 +31,7 @@ const LISTING_SHARE = 0.4;
 export class Director {
   readonly run: Run;
   private readonly holder: Holder;
+  private mishaps: Mishaps | null = null;
   private readonly faults: Fault[] = [];
   private readonly operations: ScriptedOperation[] = [];
   /** The node that has lost data most recently. */
@@ -61,6 +63,12 @@ export class Director {
       this,
       random.child("holds"),
     );
+  }
+
+  /** Adds mishaps to the rest of the run. `kinds` lists the kinds of faults that may occur. */
+  allowMishaps(kinds: readonly FaultKind[]): void {
+    const keys = [...this.behaviour.keys.keys()];
+    this.mishaps = new Mishaps(kinds, keys, this, this.random.child("mishaps"));
   }
 
   play(round: readonly Step[]): void {
@@ -130,12 +138,13 @@ export class Director {
   }
 
   private runUntil(atUs: number, isTime = () => false, watch?: Tracer["stepped"]): void {
-    const { run, holder } = this;
-    // A tracer slows every step down, so one is set only while a cue or a hold needs it.
-    run.simulation.tracer = watch === undefined && !holder.isWatching ? null : {
+    const { run, holder, mishaps } = this;
+    // A tracer slows every step down, so one is set only while it is needed.
+    run.simulation.tracer = watch === undefined && !holder.isWatching && mishaps === null ? null : {
       stepped: (node, event, effects, at) => {
         watch?.(node, event, effects, at);
         holder.stepped(node, event, effects);
+        mishaps?.stepped(node, effects, at);
       },
     };
     while (!run.isDone && !isTime() && (run.simulation.nextAt ?? Infinity) < atUs) run.step();
@@ -146,13 +155,14 @@ export class Director {
     const { behaviour, random, listing } = this;
     const lists = listing === null ? [] : listsAt(nodes, span, behaviour, listing);
     for (const operation of [...lists, ...requestsAt(nodes, does, span, behaviour, random)]) {
-      const { key } = operation;
-      const isArchived = this.hasWritten && behaviour.keys.get(key)?.isArchived === true;
-      if (does === "reads" || !(isArchived || this.holder.awaitsReaping(key))) {
-        this.schedule(operation);
-      }
+      if (does === "reads" || this.mayWrite(operation.key)) this.schedule(operation);
     }
     if (does === "writes") this.hasWritten = true;
+  }
+
+  private mayWrite(key: string): boolean {
+    const isArchived = this.hasWritten && this.behaviour.keys.get(key)?.isArchived === true;
+    return !isArchived && !this.holder.awaitsReaping(key);
   }
 
   /**
@@ -166,7 +176,7 @@ export class Director {
     this.request("reads", [node], span);
   }
 
-  private disrupt(does: Disruption, node: string, span: Span): void {
+  disrupt(does: Disruption, node: string, span: Span): void {
     for (const drawn of faultsAt(node, does, span, this.run.scenario, this.random)) this.add(drawn);
   }
 
@@ -188,11 +198,17 @@ export class Director {
     simulation.releaseAt(atUs, act);
     const forMs = (atUs - usOf(fault.atMs)) / US_PER_MS;
     this.faults[this.faults.indexOf(fault)] = { ...fault, forMs };
+    this.mishaps?.onLate(fault, atUs);
   }
 
-  /** Schedules one request for the key at a random member. */
-  ask(act: Act, key: string, atUs: number): void {
-    const node = pick(this.random, this.members);
+  /** Schedules one request for the key at the node: usually a write, if the key may be written. */
+  touch(key: string, node: string, atUs: number): void {
+    const { writes = [] } = this.behaviour.keys.get(key) ?? {};
+    this.ask(pick<Act>(this.random, ["get", ...this.mayWrite(key) ? writes : []]), key, atUs, node);
+  }
+
+  /** Schedules one request for the key, by default at a random member. */
+  ask(act: Act, key: string, atUs: number, node = pick(this.random, this.members)): void {
     const { options = {} } = this.behaviour.keys.get(key) ?? {};
     this.schedule({ atUs, client: 0, act, key, node, options });
   }

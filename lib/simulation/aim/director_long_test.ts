@@ -88,6 +88,64 @@ Deno.test("aim: a copy is held until its key is reaped, and is then refused for 
   assert.ok(lateMs > 0 && lateMs <= 200, `${lateMs}`);
 });
 
+/** Plays one round with mishaps on twelve keys, and returns the run's faults and operations. */
+function withMishaps(seed, config, ...round) {
+  const scenario = parseScenario({
+    nodes: 4,
+    spares: [{ id: "s1" }],
+    config: { partitions: 8, timeoutMs: 200, gossipIntervalMs: 100, ...config },
+    durationMs: 4_000,
+  });
+  const key = { options: {}, writes: ["put"], heat: { reads: 1, writes: 1 } };
+  const keys = new Map(Array.from({ length: 12 }, (_, i) => [`k${i}`, key]));
+  const director = new Director(scenario, { clients: 1, keys }, SeededRandom.from(seed));
+  director.allowMishaps(["disk-failing"]);
+  director.play(round);
+  director.finish();
+  const { faults, workload: { operations } } = director.run.scenario;
+  return { faults, operations };
+}
+
+Deno.test("aim: mishaps bring both requests and failing disks into a move, and only then", () => {
+  const round = [
+    writes(100),
+    step("join", "spare", 1_000, 1_000),
+    step("reads", "member", 3_000, 3_000),
+  ];
+  const runs = [1, 2, 3, 4].map((seed) =>
+    withMishaps(seed, { antiEntropyIntervalMs: 0 }, ...round)
+  );
+  const failures = runs.flatMap(({ faults }) => faults).filter(({ kind }) => kind !== "join");
+  assert.deepEqual(new Set(failures.map(({ kind }) => kind)), new Set(["disk-failing"]));
+  assert.ok(failures.every(({ atMs, forMs }) => atMs > 1_000 && forMs <= 60));
+  const isInMove = ({ act, atUs }) => act === "put" && atUs > 1e6 && atUs < 3e6;
+  assert.ok(runs.some(({ operations }) => operations.some(isInMove)));
+});
+
+Deno.test("aim: a stand-in's disk fails just as a held copy arrives there", () => {
+  const config = { sloppy: true, hintedHandoff: true, reapIntervalMs: 100, tombstoneGraceMs: 200 };
+  const holds = {
+    favours: /^replica.put.*foreign/,
+    until: ["watched"],
+    kinds: [],
+    disruptionsMax: 0,
+  };
+  const { faults } = withMishaps(
+    1,
+    config,
+    step("hold", "member", 50, 400, { holds }),
+    step("lag", "owner", 60, 400),
+    step("writes", "member", 100, 100, { nodes: Infinity }),
+  );
+  const isStruck = ({ what, peer, atMs, forMs }) =>
+    what === "replica.put" &&
+    faults.some((each) =>
+      each.kind === "disk-failing" && each.node === peer &&
+      Math.abs(each.atMs - atMs - forMs) < 1e-4
+    );
+  assert.ok(faults.some(isStruck));
+});
+
 Deno.test("aim: the saved file of a run repeats its whole result, also with a bug", () => {
   const { createHook } = mutantNamed("quorum-ignored");
   let failures = 0;

@@ -16,13 +16,13 @@ import type { FaultKind } from "../../faults/faults.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
 import { BACKGROUND_SIGNS, MOMENTS, type Sign } from "./moments.ts";
-import { type Disruption, type Draft, FORMS, type Plot, timed } from "./plot.ts";
+import { type Disruption, type Draft, faultKindOf, type Plot, timed } from "./plot.ts";
 import type { Role } from "./roles.ts";
 
 type Family = readonly Disruption[];
 
 /** Returns a list in which each entry appears as many times as its weight, for use with `pick`. */
-export function weighted<T extends string>(weights: Partial<Record<T, number>>): T[] {
+function weighted<T extends string>(weights: Partial<Record<T, number>>): T[] {
   return Object.entries(weights).flatMap(([each, weight]) =>
     Array<T>(weight as number).fill(each as T)
   );
@@ -288,7 +288,7 @@ export class Grammar {
    */
   protected oneOf(families: readonly Family[]): Disruption[] {
     const isAllowed = (disruption: Disruption): boolean =>
-      this.kinds.includes(FORMS[disruption as keyof typeof FORMS] ?? disruption);
+      this.kinds.includes(faultKindOf(disruption));
     const allowed = families.map((family) => family.filter(isAllowed))
       .filter((family) => family.length > 0);
     return allowed.length === 0 ? [] : [pick(this.random, pick(this.random, allowed))];

@@ -56,6 +56,11 @@ interface Plan {
   readonly others: number;
   readonly isAnswer: boolean;
   readonly until: Milestone;
+  /**
+   * True if only the key's first hold ends at the milestone, and all later messages or accesses of
+   * its kind are held past it. A non-owner needs none of them, and they would hide the late one.
+   */
+  readonly isSole: boolean;
 }
 
 interface Hold {
@@ -87,13 +92,16 @@ export class Holder {
   private span: Span = { atUs: 0, forUs: 0 };
   private options: HoldOptions = { disruptionsMax: 0, kinds: [], favours: /^$/, until: [] };
   private disruptionsLeft = 0;
+  private readonly soles: SeededRandom;
 
   constructor(
     private readonly world: World,
     private readonly keys: readonly string[],
     private readonly script: Script,
     private readonly random: SeededRandom,
-  ) {}
+  ) {
+    this.soles = random.child("soles");
+  }
 
   get isWatching(): boolean {
     const { now } = this.world;
@@ -125,21 +133,24 @@ export class Holder {
       const reached = reachedBy(sign);
       if (reached !== null) this.onReached(node, reached);
     }
-    if (now < atUs || now >= atUs + forUs) return;
-    for (const effect of effects) this.consider(node, event, effect);
+    const isOpen = now >= atUs && now < atUs + forUs;
+    for (const effect of effects) this.consider(node, event, effect, isOpen);
   }
 
-  private consider(node: string, event: Event, effect: Effect): void {
+  private consider(node: string, event: Event, effect: Effect, isOpen: boolean): void {
     if (effect.kind === "respond" || effect.kind === "timer" || effect.kind === "emit") return;
     const held = effect.kind === "call"
       ? heldCall(node, effect.to, effect.request)
       : heldAccess(node, effect);
+    const earlier = held.key === undefined ? undefined : this.plans.get(held.key);
+    if (!isOpen && !earlier?.isSole) return;
     const kind = this.kindOf(held, event, effect);
+    if (earlier?.isSole && earlier.kind === kind && this.holdPast(held)) return;
+    if (!isOpen) return;
     const quota = this.quotas.get(kind) ?? this.drawQuota(kind);
     this.quotas.set(kind, quota);
     if (quota.left === 0) return;
     const key = held.key ?? this.someKeyOf(effect);
-    const earlier = held.key === undefined ? undefined : this.plans.get(held.key);
     let probability = quota.probability;
     if (earlier !== undefined) probability = earlier.kind === kind ? 0.8 : earlier.others;
     if (!chance(this.random, probability)) return;
@@ -177,6 +188,7 @@ export class Holder {
       others: isOfReaping(until) ? 0.05 : pick(this.random, [0.05, 0.6]),
       isAnswer,
       until,
+      isSole: kind.endsWith("foreign") && chance(this.soles, 0.7),
     };
   }
 
@@ -190,7 +202,7 @@ export class Holder {
     const { random } = this;
     if (this.options.favours.test(kind)) {
       return {
-        left: 24,
+        left: Math.max(24, this.keys.length),
         disruptionChance: pick(random, [0.15, 0.6]),
         probability: pick(random, kind.endsWith("foreign") ? [0.5, 1] : [0.15, 0.4, 0.7]),
       };
@@ -206,6 +218,20 @@ export class Holder {
       : pick(random, OTHER_MS);
     const fault = script.add<HoldFault>({ kind: "hold", atMs: atUs / US_PER_MS, forMs, ...held });
     this.holds.push({ fault, key, until, endUs: atUs + usOf(forMs) });
+  }
+
+  /** Holds a message or access for as long as the key's hold may last. False if it has no hold. */
+  private holdPast(held: Held): boolean {
+    const { now } = this.world;
+    const first = this.holds.find(({ fault, endUs }) => fault.key === held.key && now < endUs);
+    if (first === undefined) return false;
+    this.script.add({
+      kind: "hold",
+      atMs: (now + 1) / US_PER_MS,
+      forMs: first.fault.forMs,
+      ...held,
+    });
+    return true;
   }
 
   /** Schedules a put or delete of the key, if the milestone is one that a write brings about. */
@@ -260,6 +286,7 @@ export class Holder {
     const { now, ring } = this.world;
     const isMeant = ({ node, peer }: Held, key: string | undefined): boolean => {
       if (milestone === "restarted" || milestone === "refilled") return by === node || by === peer;
+      if (milestone === "watched" && by !== (peer ?? node)) return false;
       if (key === undefined) return true;
       if (keys !== undefined) return keys.includes(key);
       return range === undefined || range === ring.rangeOfKey(key);

@@ -68,7 +68,7 @@ export class LateGrammar extends Grammar {
       this.spread("reads", "change"),
       ...disruptions.map((disruption): Draft => ({ ...disruption, cue, gap: "brief", lasts: 1 })),
       this.spread("reads", "long"),
-      ...chance(random, 0.6) ? this.rollbackSteps() : [],
+      ...!theme.isWindow && chance(random, 0.6) ? this.rollbackSteps() : [],
     ];
   }
 

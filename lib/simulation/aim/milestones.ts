@@ -16,6 +16,7 @@ const CHANGE = { faults: ["join", "join", "leave", "leave", "remove"] } as const
 export const MILESTONES = {
   "deleted": { acts: ["delete", "delete-blind"] },
   "asked": DELETE,
+  "watched": DELETE,
   "marked": DELETE,
   "reaped": DELETE,
   "written": WRITE,
@@ -53,6 +54,9 @@ export function reachedBy(sign: Event | Effect): Reached | null {
     const { key, siblings } = sign.record;
     const isDeleted = siblings.every(({ value }) => value === null);
     return { milestone: isDeleted ? "deleted" : "written", keys: [key] };
+  }
+  if (sign.kind === "peer" && sign.request.method === "reap.ask") {
+    return { milestone: "watched", keys: sign.request.keys.map(([key]) => key) };
   }
   if (sign.kind === "call") {
     const { request } = sign;

@@ -18,7 +18,7 @@ import type { Sign } from "./moments.ts";
 import type { Role } from "./roles.ts";
 
 /** The disruptions that are special forms of a fault, each with the kind of fault that it uses. */
-export const FORMS = {
+const FORMS = {
   /** One node misses all replicated writes. */
   "lag": "loss",
   /** Every node misses some replicated writes. */
@@ -28,6 +28,9 @@ export const FORMS = {
    */
   "flaky-link": "loss",
   "flaky-disk": "disk-failing",
+  /** All accesses of one kind fail. If loads failed too, a change would never reach its store. */
+  "failing-stores": "disk-failing",
+  "failing-loads": "disk-failing",
   /** A node restarts again and again. */
   "crash-loop": "restart",
   /** A running node is removed. It goes on exchanging copies, but hears no gossip. */
@@ -35,6 +38,11 @@ export const FORMS = {
 } as const;
 
 export type Disruption = FaultKind | keyof typeof FORMS;
+
+/** Returns the kind of fault that the disruption uses. */
+export function faultKindOf(disruption: Disruption): FaultKind {
+  return FORMS[disruption as keyof typeof FORMS] ?? disruption;
+}
 
 /** The mechanism that a late plot tests, such as hints or reaping: see `themes.ts`. */
 export interface Theme {
@@ -55,6 +63,11 @@ export interface Theme {
   readonly nodes?: number;
   /** The settings that the theme's mechanism needs. All other settings are drawn at random. */
   readonly config: Partial<ClusterConfig>;
+  /**
+   * True for a theme about the window of a job (`WINDOWS`). Its runs have mishaps, many keys and
+   * the core's real limits, so that many keys are in the window at once. No rollback ends them.
+   */
+  readonly isWindow?: true;
 }
 
 export interface HoldOptions extends Pick<Theme, "favours" | "until"> {

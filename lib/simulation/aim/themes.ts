@@ -19,6 +19,15 @@ const PATIENT = { timeoutMs: 1_000, patienceMs: 100, reapIntervalMs: 0 };
  * anti-entropy, which would repair a missing copy before a read notices.
  */
 const STRICT = { ...PATIENT, sloppy: false, antiEntropyIntervalMs: 0 };
+/** Settings under which hints are soon delivered, and nothing else repairs their targets. */
+const QUICK_HINTS = {
+  ...PATIENT,
+  sloppy: true,
+  handoffIntervalMs: 200,
+  hintTtlMs: 60_000,
+  antiEntropyIntervalMs: 0,
+};
+const THREE_COPIES = { n: 3, r: 2, w: 2 };
 
 export const THEMES: Readonly<Record<string, Theme>> = {
   "copies and reaping": {
@@ -55,13 +64,7 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     disruptions: ["crash", "disk-failing", "disk-full"],
     favours: /handoff|^orphan|^(store|remove).*foreign/,
     until: ["written", "deleted", "handed off"],
-    config: {
-      ...PATIENT,
-      sloppy: true,
-      handoffIntervalMs: 200,
-      hintTtlMs: 60_000,
-      antiEntropyIntervalMs: 0,
-    },
+    config: QUICK_HINTS,
   },
   "damage": {
     disruptions: ["leave", "crash"],
@@ -104,7 +107,7 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     atOnce: 2,
     favours: /^range.keys|^boot/,
     until: ["refilled", "moved"],
-    config: { ...STRICT, n: 3, r: 2, w: 2 },
+    config: { ...STRICT, ...THREE_COPIES },
   },
   "lost records": {
     disruptions: ["disk-corrupt"],
@@ -118,14 +121,14 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     favours: /^range.keys recovery|^orphan/,
     until: ["restarted"],
     nodes: 3,
-    config: { ...STRICT, n: 3, r: 2, w: 2 },
+    config: { ...STRICT, ...THREE_COPIES },
   },
   "backups": {
     disruptions: ["restore", "restore", "wipe"],
     favours: /^boot|^save/,
     until: ["written", "restarted"],
     nodes: 3,
-    config: { ...STRICT, n: 3, r: 2, w: 2, gossipIntervalMs: 100 },
+    config: { ...STRICT, ...THREE_COPIES, gossipIntervalMs: 100 },
   },
   "failing disks": {
     disruptions: ["disk-failing"],
@@ -140,5 +143,41 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     favours: /^range.keys|^boot|^load for get|^replica.get$|^save/,
     until: ["refilled", "refilled", "restarted", "moved"],
     config: STRICT,
+  },
+};
+
+/**
+ * Themes about the *window* of a background job: the time between two of its steps, in which the
+ * job relies on what the first step has found. Their holds end inside the window, where a mishap
+ * (`mishaps.ts`) is the second rare event. N is 3, so that a quorum outlasts the mishap.
+ */
+export const WINDOWS: Readonly<Record<string, Theme>> = {
+  "window of a reaping": {
+    disruptions: ["lag", "lag", "disk-full"],
+    favours: /^replica.put.*foreign/,
+    until: ["watched"],
+    config: { ...SLOW_HINTS, ...THREE_COPIES },
+    isWindow: true,
+  },
+  "window of a move": {
+    disruptions: ["join", "join", "leave"],
+    favours: /^replica.put replicate$|^store|^range/,
+    until: ["fenced", "fenced", "moved", "written"],
+    config: { ...STRICT, ...THREE_COPIES },
+    isWindow: true,
+  },
+  "window of a handoff": {
+    disruptions: ["lag", "crash", "disk-full"],
+    favours: /handoff|^orphan|foreign/,
+    until: ["written", "handed off", "dropped"],
+    config: { ...QUICK_HINTS, ...THREE_COPIES },
+    isWindow: true,
+  },
+  "window of a refill": {
+    disruptions: ["wipe", "wipe", "restore", "remove"],
+    favours: /^range.keys|^replica.get repair|^store|^save/,
+    until: ["written", "refilled"],
+    config: { ...STRICT, ...THREE_COPIES },
+    isWindow: true,
   },
 };
