@@ -3,6 +3,7 @@
  * drop a tombstone, never shorten a clock, or ignore that a failed store may have changed a record.
  */
 import { Reaping } from "../../dynamo/repair/reaping.ts";
+import type { TombstoneWatch } from "../../dynamo/repair/tombstone_watch.ts";
 import { valuesOf } from "../../dynamo/versions/versions.ts";
 import { alterReplica, whileReplaced } from "./patches.ts";
 
@@ -76,4 +77,12 @@ export const reapedWhileMoving = () =>
 export const unknownChangeIgnored = () =>
   alterReplica(({ node: { tombstones } }) => {
     tombstones.onUnknownChange = () => {};
+  });
+
+/** Mutant: a failed write to the disk does not end the watch that reaping keeps on the key. */
+export const watchOutlivesFailedStore = () =>
+  alterReplica(({ node: { tombstones } }) => {
+    tombstones.onUnknownChange = function (this: TombstoneWatch, key) {
+      this["trees"]?.onUnknownChange(key);
+    };
   });

@@ -20,6 +20,7 @@ import {
   pastKept,
   reapedWhileMoving,
   unknownChangeIgnored,
+  watchOutlivesFailedStore,
 } from "./reaping_mutants.ts";
 import {
   backupBeforeReaping,
@@ -142,6 +143,18 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     seeds: 1,
     scenario: lateCopies,
     createHook: droppedUnmarked,
+  },
+  {
+    name: "watch-outlives-failed-store",
+    about:
+      "a member tells the reaping node that a key is unchanged, although a store of it has failed",
+    story:
+      "A store that reports an error may still reach the disk. If it was that of a late hint, " +
+      "the stand-in keeps a deleted value while the owners drop its tombstone",
+    caughtBy: "deleted-stays-deleted",
+    seeds: 500,
+    limits: { style: "aimed" },
+    createHook: watchOutlivesFailedStore,
   },
   {
     name: "old-copies-accepted",
