@@ -21,17 +21,16 @@ const PAGE_SIZES = [512, 1_024, 2_048, 4_096, 8_192, 16_384, 32_768, 65_536];
 /** A power loss leaves each sector of a file either old or new. */
 const SECTOR_BYTES = 512;
 
-/** Two 32-bit words: a salt, a checksum, or the first two fields of a frame. */
+/** Two 32-bit words: a salt, a checksum, or a frame's page number and size. */
 type Pair = readonly [number, number];
 
 interface Frame {
   readonly offset: number;
   readonly pageNumber: number;
-  /**
-   * The page's number, and the database's size, which is 0 unless the frame is a commit. Both are
-   * in the byte order of the checksum's words.
-   */
-  readonly fields: Pair;
+  /** The database's size in pages if the frame is a commit, and otherwise 0. */
+  readonly size: number;
+  /** The two words that hold `pageNumber` and `size`. */
+  readonly fields: Int32Array;
   readonly salt: Pair;
   readonly checksum: Pair;
   readonly page: Int32Array;
@@ -60,8 +59,8 @@ export function damageInWal(database: string): string | null {
 }
 
 function damagedOffset(file: number): number | null {
-  const header = new Int32Array(HEADER_BYTES / 4);
-  if (!fill(header, file, 0)) return null;
+  const header = wordsAt(file, 0, HEADER_BYTES);
+  if (header === null) return null;
   const view = new DataView(header.buffer);
   const stored = numbersAt(view, 24);
   const computed = sum([0, 0], header.subarray(0, 6));
@@ -89,61 +88,57 @@ function damageInFrames(frames: Iterable<Frame>, starts: Pair[], salt: Pair | nu
     if (isSound && badOffset !== null && isBehindCommit(frame)) return badOffset;
     if (!isSound && badOffset === null) {
       badOffset = frame.offset;
-      const derived = fieldsByChecksum(frame, starts[0] as Pair);
-      isBehindCommit = (next) => wasCommit(frame, derived, next);
+      const start = starts[0] as Pair;
+      isBehindCommit = (next) => wasCommit(frame, start, next);
       // The damage may be in the stored checksum, so the next frame may continue the computed one.
       starts = [frame.checksum, ...sums];
     } else {
-      isBehindCommit = () => isSound && frame.fields[1] !== 0;
+      isBehindCommit = () => isSound && frame.size !== 0;
       starts = [frame.checksum];
     }
   }
   return null;
 }
 
-/** Returns the fields that a frame was written with, provided that its page and checksum are intact. */
-function fieldsByChecksum({ checksum, page }: Frame, start: Pair): Pair {
-  const [a, b] = unsum(checksum, page);
-  return [(a - start[0] - start[1]) | 0, (b - start[1] - a) | 0];
-}
-
 /**
- * True if a bad frame was written as a commit. Its field for the size may be the very part that is
- * wrong, so the fields that are derived from its checksum count too.
+ * True if a bad frame, which should continue the checksum `start`, was written as a commit. Its
+ * size may be the very part that is wrong, so its fields are also derived from its checksum. That
+ * checksum is weak, so the derived fields count only if the next frame agrees with them: the page
+ * numbers of one transaction ascend.
  */
-function wasCommit(
-  { offset, pageNumber, fields }: Frame,
-  [first, size]: Pair,
-  next: Frame,
-): boolean {
-  // The checksum is weak, and some flips in the page look like a lost size. But the page numbers of
-  // a transaction ascend.
-  if (fields[1] === 0) return size !== 0 && first === fields[0] && next.pageNumber <= pageNumber;
+function wasCommit(frame: Frame, start: Pair, next: Frame): boolean {
+  const [a, b] = unsum(frame.checksum, frame.page);
+  const derived = Int32Array.of(a - start[0] - start[1], b - start[1] - a);
+  const [pageNumber, size] = numbersAt(new DataView(derived.buffer), 0);
+  const ascends = pageNumber > 0 && pageNumber < next.pageNumber;
+  if (frame.size === 0) return size !== 0 && pageNumber === frame.pageNumber && !ascends;
   // A tear within the frame's header can leave the fields of an old commit before a new checksum.
-  const mayBeTorn = offset % SECTOR_BYTES + FRAME_HEADER_BYTES > SECTOR_BYTES;
-  return size !== 0 || !mayBeTorn;
+  const spansSectors = frame.offset % SECTOR_BYTES + FRAME_HEADER_BYTES > SECTOR_BYTES;
+  return !(spansSectors && size === 0 && ascends);
 }
 
-/** Yields the whole frames of the log. A frame's page is valid until the next frame is read. */
+/** Yields the whole frames of the log. */
 function* framesIn(file: number, pageBytes: number): Generator<Frame> {
   const bytes = FRAME_HEADER_BYTES + pageBytes;
-  const words = new Int32Array(bytes / 4);
-  const view = new DataView(words.buffer);
-  const page = words.subarray(FRAME_HEADER_BYTES / 4);
-  for (let offset = HEADER_BYTES; fill(words, file, offset); offset += bytes) {
-    const fields: Pair = [words[0] as number, words[1] as number];
+  for (let offset = HEADER_BYTES;; offset += bytes) {
+    const words = wordsAt(file, offset, bytes);
+    if (words === null) return;
+    const view = new DataView(words.buffer);
+    const [pageNumber, size] = numbersAt(view, 0);
     const [salt, checksum] = [numbersAt(view, 8), numbersAt(view, 16)];
-    yield { offset, pageNumber: view.getUint32(0), fields, salt, checksum, page };
+    const [fields, page] = [words.subarray(0, 2), words.subarray(FRAME_HEADER_BYTES / 4)];
+    yield { offset, pageNumber, size, fields, salt, checksum, page };
   }
 }
 
-/** Reads the words at this offset of the file. Returns false if the file ends before their end. */
-function fill({ buffer }: Int32Array, file: number, position: number): boolean {
-  return readSync(file, new Uint8Array(buffer), { position }) === buffer.byteLength;
+/** Reads this part of the file. Returns null if the file ends before the part does. */
+function wordsAt(file: number, position: number, bytes: number): Int32Array | null {
+  const part = new Uint8Array(bytes);
+  return readSync(file, part, { position }) === bytes ? new Int32Array(part.buffer) : null;
 }
 
 /** Continues SQLite's checksum over these words. */
-function sum([a, b]: Pair, words: ArrayLike<number>): Pair {
+function sum([a, b]: Pair, words: Int32Array): Pair {
   for (let at = 0; at < words.length; at += 2) {
     a = (a + (words[at] as number) + b) | 0;
     b = (b + (words[at + 1] as number) + a) | 0;
@@ -152,7 +147,7 @@ function sum([a, b]: Pair, words: ArrayLike<number>): Pair {
 }
 
 /** The inverse of {@link sum}: returns the checksum as it was before these words. */
-function unsum([a, b]: Pair, words: ArrayLike<number>): Pair {
+function unsum([a, b]: Pair, words: Int32Array): Pair {
   for (let at = words.length - 2; at >= 0; at -= 2) {
     b = (b - (words[at + 1] as number) - a) | 0;
     a = (a - (words[at] as number) - b) | 0;
