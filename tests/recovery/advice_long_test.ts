@@ -190,7 +190,7 @@ stories(
     async (it, next) => {
       await it.run(next, "repair");
       match(await it.run(next, "repair"), /for damaged records.*unreadable.*Next: If the warning/s);
-      await it.run(next, "import", "--dry-run");
+      await it.admin(`import --in ${it.lastExport} --dry-run`);
       match((await it.backUp()).stderr, /has a damaged record/, "a dry run gives nothing up");
       await it.run(next, "import");
     },
@@ -307,7 +307,7 @@ stories(
     merge("other-cluster", (it) => it.empty()),
     [
       "single-copy n1,n2",
-      /export .* import that file into a new cluster/,
+      /export .* import the saved file into a new cluster/,
       async (it, next) => {
         const metrics = await (await it.call("n2", "/metrics")).text();
         match(metrics, /^dynamo_warnings\{code="single-copy".* 1$/m);
