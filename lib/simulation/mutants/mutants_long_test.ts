@@ -51,7 +51,7 @@ const LIKELY_SEEDS: Readonly<Record<string, number>> = {
   "ranges-inherited": 9,
   "hedges-unlimited": 3,
   "half-filled-is-new": 5,
-  "watch-outlives-failed-store": 33,
+  "watch-outlives-failed-store": 137,
 };
 
 /**
