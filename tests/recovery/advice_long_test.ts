@@ -314,7 +314,7 @@ stories(
         await it.run(next, "export");
         await it.stop(...ALL);
         await it.create(() => ({ ...it.empty(), n: null }));
-        equal((await it.admin("import --in all.jsonl")).code, 0);
+        equal((await it.admin(`import --in ${it.lastExport}`)).code, 0);
       },
     ],
   ],
