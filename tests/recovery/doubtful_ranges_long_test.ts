@@ -55,8 +55,8 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
       }
       await unmount("");
 
-      await t.step("the status names the disks, and the cluster answers as before", async () => {
-        deepEqual(await statuses(), new Set([404]));
+      await t.step("the status names the disks, and no key is called absent", async () => {
+        deepEqual(await statuses(), new Set([503]));
         const status = await json(1, "status");
         const { healthy, lostRanges, doubtfulRanges, doubtfulShare, missingDisks } = status;
         deepEqual(
@@ -118,7 +118,7 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
           await cluster.restart(id);
           await untilQuorum(id);
         }
-        await untilLogged("no range is in doubt: enough disks are back");
+        await untilLogged("no disk is missing: enough disks are back");
         await until("the cluster is healthy", async () => (await run("status")).code === 0);
         deepEqual(await statuses(), new Set([200]));
       });
@@ -134,7 +134,7 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
         equal((await json(1, "status")).doubtfulRanges, 8);
         const { committed, doubtfulRanges } = await json(0, "accept-loss", "--yes");
         deepEqual([committed, doubtfulRanges], [true, 8]);
-        await untilLogged("no range is in doubt: .*the loss was accepted \\(");
+        await untilLogged("no disk is missing: .*the loss was accepted \\(");
         for (const { id } of cluster.nodes) {
           await cluster.restart(id);
           await untilQuorum(id);
@@ -153,8 +153,8 @@ Deno.test("ranges in doubt: two dead nodes are removed, and the loss is accepted
       const refused = await run("remove", id, "--yes");
       equal(refused.code, 1);
       match(refused.err, /n3 and n4 would then be down, refilling or missing.*--force/s);
-      const [risk] = (await json(0, "remove", id, "--yes", "--force")).warnings;
-      match(risk, /^this can destroy acknowledged writes: .* only on n3 and n4\. /);
+      const risk = (await json(0, "remove", id, "--yes", "--force")).warnings.join("\n");
+      match(risk, /^this can destroy acknowledged writes: .* only on n3 and n4\. /m);
       match(risk, /first save .* export --store FILE --partial --out \.\//);
     }
     await json(0, "transfers", "--watch");
