@@ -59,7 +59,7 @@ Deno.test("hole 1: the owners find nothing until the stand-ins deliver a put", (
   assert.deepEqual([2_500, 9_000].map(answers), [ABSENT, PRESENT]);
 });
 
-Deno.test("hole 1: a partition undoes a delete, unless it has a context or both writes are strict", () => {
+Deno.test("hole 1: a partition undoes a delete, unless it has a context or the put is strict", () => {
   const isUndone = (act, putOptions, deleteOptions) => {
     const writes = [at("n4", "put", 1_500, putOptions), each(act, 2_500, deleteOptions)];
     const { run } = finish(story(5, SLOPPY, [SPLIT], ...writes, each("get", 9_000)));
@@ -75,8 +75,9 @@ Deno.test("hole 1: a partition undoes a delete, unless it has a context or both 
   const strict = { sloppy: false };
   assert.ok(isUndone("delete-blind", {}, {}));
   assert.ok(isUndone("delete-blind", {}, strict));
-  assert.ok(isUndone("delete-blind", strict, {}));
+  assert.ok(isUndone("delete-blind", strict, { pr: 0 }));
   assert.ok(isUndone("delete-blind", { ...strict, w: 1 }, strict));
+  assert.ok(!isUndone("delete-blind", strict, {}));
   assert.ok(!isUndone("delete-blind", strict, strict));
   assert.ok(!isUndone("delete", {}, {}));
 });
@@ -185,7 +186,10 @@ Deno.test("hole 8: after a shrink below N, one wipe hides a write, and two lose 
 
 Deno.test("hole 9: wiped founders forget a node, which lacks their writes when it returns", () => {
   const wipes = THREE.map((node) => wipe(node, 3_500));
-  const faults = [fault("join", "n4", 200), crash("n4", 3_000, 4_000), ...wipes];
+  const faults = [fault("join", "n4", 200), crash("n4", 3_000, 4_000), ...wipes, {
+    kind: "accept-loss",
+    atMs: 4_500,
+  }];
   const acts = [each("put", 5_000, { w: 3 }), at("n4", "get", 7_010, { r: 1 })];
   const played = story(3, {}, faults, ...acts);
   assert.ok(!replicaOf(played.until(6_000), "n1").membership.isActive("n4"));

@@ -85,7 +85,7 @@ const MET = {
     "reaping-forgotten in deleted-stays-deleted",
   ],
   leave_without_a_successor: ["left-unreplaced in quorum-reads"],
-  directory_back_unnoticed: UNNOTICED,
+  directory_back_unnoticed: ["backup-unnoticed in honest-absence"],
   epoch_used_again_after_a_restore: ["backup-unnoticed in one-owner-list"],
   fence_lost_and_told_too_late: ["fence-lost in fences-hold"],
   joined_beside_unnoticed_backups: ["reaping-forgotten in deleted-stays-deleted"],

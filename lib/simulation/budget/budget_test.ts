@@ -97,12 +97,12 @@ Deno.test("budget: beyond it, reads and writes are counted, and a doubt is still
   const outcomes = [scenario, scenarioOf([wiped("n1", 1_000), wiped("n2", 2_500)])]
     .map((each) => finishSeed(Run.start(each)));
   assert.deepEqual(outcomes.map(({ budget }) => budget), [
-    // The reads of the healing phase are excused too.
-    { within: 0, beyond: 8, excusedReads: 8, excusedWrites: 4 },
+    // The clients' reads fail in the doubt. Those of the healing phase are excused.
+    { within: 0, beyond: 4, excusedReads: 4, excusedWrites: 4 },
     { within: 8, beyond: 0, excusedReads: 0, excusedWrites: 0 },
   ]);
   const { budget, excused } = outcomes.reduce(addOutcome, emptySummary());
-  assert.deepEqual([budget.within, budget.beyond, excused], [8, 8, 4]);
+  assert.deepEqual([budget.within, budget.beyond, excused], [8, 4, 4]);
 });
 
 Deno.test("budget: a removed node that is dead excuses no missing doubt", () => {
