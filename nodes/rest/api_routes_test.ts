@@ -69,8 +69,8 @@ Deno.test("an internal error is answered with 500, and is reported", async () =>
 
 const EVENT_STREAMS_MAX = 64;
 /**
- * Documented answers that no test here provokes. They need several nodes (421), or a lack of file
- * descriptors (503) or of memory (507).
+ * Documented answers that no test here provokes. They need several nodes (421), a waiting node
+ * (409), or a lack of file descriptors (503) or of memory (507).
  */
 const NOT_PROVOKED = [
   "DELETE /kv/{key} 421",
@@ -78,6 +78,7 @@ const NOT_PROVOKED = [
   "GET /kv/{key} 421",
   "GET /metrics 503",
   "GET /openapi.json 503",
+  "POST /init 409",
   "PUT /faults 503",
   "PUT /kv/{key} 421",
   "PUT /kv/{key} 507",
@@ -207,6 +208,7 @@ async function askMembership(ask: Ask, { service }: TestNode): Promise<void> {
   }
   for (const body of ['{"ranges":[]}', "{}"]) await ask("POST /membership/accept-loss", body);
   await ask("GET /membership/transfers");
+  deepEqual(await (await ask("POST /init")).json(), { created: false });
   await server.shutdown();
 }
 

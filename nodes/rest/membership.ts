@@ -66,8 +66,9 @@ export function membershipRoutes(service: NodeService): JsonRoutes {
       answers: {
         200: "The node has a cluster",
         409: "A listed node has a sign that its cluster exists",
-        503: "A listed node does not answer, or still listens for the members of a cluster",
+        503: "A listed node does not answer yet, or this node is starting or stopping",
       },
+      needsReady: true,
       handle: () => ({ created: false }),
     },
     "POST /membership/join": {
