@@ -16,11 +16,13 @@
  */
 import { whyImpossible } from "../../lib/config/cluster_fits.ts";
 import { flagOf } from "../../lib/config/cluster_settings.ts";
+import type { Membership } from "../../lib/dynamo/membership/membership.ts";
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
 import { clusterConfig, ConfigError, fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
+import { commandLine } from "../../lib/text/command.ts";
 import * as g from "../codec/guards.ts";
 import { ID } from "../codec/record_guards.ts";
 import { WEIGHT, ZONE } from "../rpc/membership_guards.ts";
@@ -164,6 +166,29 @@ export function foundAmong(
   const random = SeededRandom.from(flags.seed ?? defaultRingSeed() ?? own.dataId).child("ring");
   const owners = members.map(({ url: _, dataId: __, ...owner }) => owner);
   return { config, members, ring: makeInitialRing(owners, config, random) };
+}
+
+/**
+ * Throws if `--peers` would grow a lone node with N=1, and `--n 1` does not ask for that. N cannot
+ * change, so a trial's default would leave the cluster with one copy of each key for good.
+ */
+export function requireWantedSingleCopy(
+  flags: NodeFlags,
+  id: NodeId,
+  membership: Membership,
+): void {
+  const [lone, ...others] = membership.entries().map(({ member }) => member.id);
+  const isGrowing = flags.peers?.some((peer) => peer.id !== id) && (lone === id || flags.admit);
+  if (!isGrowing || others.length > 0 || flags.config.n === 1) return;
+  const store = lone === id ? flags.kv : `the store of '${lone}'`;
+  throw new ConfigError(
+    `Cannot start '${id}' with --peers: ${store} holds the cluster of a lone node, whose N=1 ` +
+      `cannot change. For a new cluster, start '${lone}' with --peers on an empty directory; ` +
+      `'${
+        commandLine("admin export --store")
+      }' saves the old store's keys for an import. To grow ` +
+      "this cluster with only one copy of each key, give every node --n 1",
+  );
 }
 
 function requireAgreement(own: Candidate, other: Candidate, { id, url }: ListedPeer): void {

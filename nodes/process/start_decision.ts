@@ -33,7 +33,7 @@ import { type Choice, chooseCluster, type ClusterView, type StartFacts } from ".
 import type { DiskMemory, LastStart, Remembered } from "./disk_memory.ts";
 import { ID_DEFAULT, type NodeFlags } from "../config/flags.ts";
 import { chooseExpected } from "./expected_cluster.ts";
-import type { Wait } from "./founding.ts";
+import { requireWantedSingleCopy, type Wait } from "./founding.ts";
 import {
   type Address,
   HOST_DEFAULT,
@@ -176,25 +176,6 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
       ...opensKv(facts) ? ["/kv has demanded a token, and is open to every client"] : [],
     ],
   };
-}
-
-/**
- * Throws if `--peers` would grow a lone node with N=1, and `--n 1` does not ask for that. N cannot
- * change, so a trial's default would leave the cluster with one copy of each key for good.
- */
-function requireWantedSingleCopy(flags: NodeFlags, id: NodeId, membership: Membership): void {
-  const [lone, ...others] = membership.entries().map(({ member }) => member.id);
-  const isGrowing = flags.peers?.some((peer) => peer.id !== id) && (lone === id || flags.admit);
-  if (!isGrowing || others.length > 0 || flags.config.n === 1) return;
-  const store = lone === id ? flags.kv : `the store of '${lone}'`;
-  throw new ConfigError(
-    `Cannot start '${id}' with --peers: ${store} holds the cluster of a lone node, whose N=1 ` +
-      `cannot change. For a new cluster, start '${lone}' with --peers on an empty directory; ` +
-      `'${
-        commandLine("admin export --store")
-      }' saves the old store's keys for an import. To grow ` +
-      "this cluster with only one copy of each key, give every node --n 1",
-  );
 }
 
 /** Returns warnings about the reasons why peers may not find the node at this address. */

@@ -2,7 +2,7 @@
  * Tests that following the advice of `admin status` clears each finding and keeps the data. Other
  * findings are in `advice_test.ts`, `backlog_long_test.ts`, `possible_loss_test.ts` and
  * `wrong_clock_test.ts` of `lib/simulation`, `snapshots_test.ts`, `merged_disks_long_test.ts` and
- * `founding_long_test.ts`.
+ * `init_long_test.ts`.
  */
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
