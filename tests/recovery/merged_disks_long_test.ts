@@ -53,7 +53,7 @@ const untilLogged = (it, id, line) => until(`${line}`, () => line.test(it.nodes.
 Deno.test("merged disks: a restore says what it merged", (t) =>
   withDirectory(async (directory) => {
     await using it = new AdvisedCluster(directory, "http://127.0.0.1");
-    await it.startAll();
+    await it.create();
     await it.untilReady();
     await it.write();
     const beforeStop = new Date().toISOString();

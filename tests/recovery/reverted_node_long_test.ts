@@ -21,7 +21,7 @@ async function callAsPeer(it, method, params) {
 Deno.test("a node warns of two versions under one dot, and starts again after a revert", () =>
   withDirectory(async (directory) => {
     await using it = new AdvisedCluster(directory, "http://127.0.0.1");
-    await it.startAll();
+    await it.create();
     await it.untilReady();
     await it.write();
     const logged = () => it.nodes.get("n1").logged();
