@@ -136,7 +136,9 @@ export async function readWithCopies(access: Access, cluster: Members): Promise<
   const { reached, unreached } = await findAgain(access, cluster);
   const left = reached.map(({ status }) => status.recovery)
     .reduce((sum, { status, ranges }) => status === "settled" ? sum + ranges : sum, 0);
-  return unreached.length > 0 ? state : { ...state, left, done: left === 0 };
+  // Until every member has answered for its disk, the next removal would need force.
+  const isChecked = reached.every(({ status }) => status.recovery.unchecked === undefined);
+  return unreached.length > 0 ? state : { ...state, left, done: left === 0 && isChecked };
 }
 
 function progressLine(

@@ -42,4 +42,6 @@ Deno.test("transfers: they are not done while the remaining owners copy from eac
   deepEqual([done, left], [false, 3]);
   recovery.ranges = 0;
   deepEqual((await readWithCopies(access, cluster)).done, true);
+  Object.assign(recovery, { status: "settled", ranges: 0, unchecked: ["c"] });
+  deepEqual((await readWithCopies(access, cluster)).done, false, "a removed disk is unchecked");
 });

@@ -35,6 +35,12 @@ async function untilMoved(cluster: RunningCluster): Promise<void> {
     const { left, orphanedReplicas } = await cluster.transfers();
     return left === 0 && !orphanedReplicas;
   });
+  for (const node of cluster.nodes.filter(({ state }) => state === "running")) {
+    await until(`${node.id} has no disk left to check`, async () => {
+      const { recovery } = await cluster.client.ask(node, "GET /status");
+      return recovery.unchecked === undefined;
+    });
+  }
 }
 
 /** Returns how many ranges each node holds a replica of, in the ring that node `id` reports. */

@@ -27,7 +27,7 @@ Deno.test("an id that is admitted again before its removal has ended copies its 
     }
     await n3.end("SIGKILL");
     await Deno.remove(n3.process.data, { recursive: true });
-    await json(0, "remove", "n3", "--yes");
+    await json(0, "remove", "n3", "--yes", "--force");
     await n3.start(["--join", n1.url, "--no-admit"]);
     await json(0, "join", n3.url, "--yes");
     await cluster.start(n2);
