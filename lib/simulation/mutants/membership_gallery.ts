@@ -143,7 +143,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     story: "a Cassandra node that was away for longer than gc_grace_seconds brings deleted data " +
       "back: the other nodes have dropped their tombstones",
     caughtBy: "removed-stay-out",
-    seeds: 100,
+    seeds: 150,
     limits: { kinds: ["remove", "return", "join"] },
     createHook: removedDataForgotten,
   },

@@ -40,7 +40,7 @@ const LIKELY_SEEDS: Readonly<Record<string, number>> = {
   "incarnation-forgotten": 13,
   "left-with-ranges": 22,
   "missing-disks-uncounted": 8,
-  "removed-data-forgotten": 17,
+  "removed-data-forgotten": 131,
   "snapshots-uncompared": 9,
   "stand-ins-promoted": 93,
   "removed-disk-ages": 3,
