@@ -42,7 +42,7 @@ const LIKELY_SEEDS: Readonly<Record<string, number>> = {
   "missing-disks-uncounted": 8,
   "removed-data-forgotten": 131,
   "snapshots-uncompared": 9,
-  "stand-ins-promoted": 93,
+  "stand-ins-promoted": 39,
   "removed-disk-ages": 3,
   "fence-lifted": 14,
   "reaped-at-once": 36,
