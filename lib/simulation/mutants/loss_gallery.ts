@@ -83,6 +83,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
         nodes: [..."aabc"].map((zone, i) => ({ id: `n${i + 1}`, zone })),
         config: { partitions: 8, sloppy: true, gossipIntervalMs: 200 },
         durationMs: 5_000,
+        endWhenIdle: false,
         faults: ["n1", "n2"].map((node) => ({ kind: "wipe", atMs: 1_000, node, downMs: 100 })),
       }),
     createHook: () =>
