@@ -159,5 +159,5 @@ test("a move of a single node erases values, but not a tombstone's key", ["n1"],
 
   await c.run(MOVE);
   await c.assertErased(TEXTS);
-  assert.deepEqual(await c.placesOf("gone/"), [".", "data/n1"]);
+  assert.deepEqual(await c.placesOf("gone/"), ["data/n1"]);
 });
