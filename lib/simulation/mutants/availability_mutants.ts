@@ -93,6 +93,8 @@ export function fullAndFrozen(seed: number): Scenario {
   const scenario = oneFullDisk(seed, 5, {}, [FULL, { ...FULL, node: "n4" }, frozen]);
   const { workload } = scenario;
   if (workload.kind !== "script") return scenario;
-  const operations = workload.operations.filter(({ node }) => node !== "n3");
+  // Some keys have only one owner that can call them absent, so the deletes ask for no R owners.
+  const operations = workload.operations.filter(({ node }) => node !== "n3")
+    .map((each) => each.act === "put" ? each : { ...each, options: { pr: 0 } });
   return { ...scenario, workload: { ...workload, operations } };
 }
