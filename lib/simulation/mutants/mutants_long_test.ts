@@ -38,7 +38,7 @@ const LIKELY_SEEDS: Readonly<Record<string, number>> = {
   "forward-retried": 19,
   "incarnation-forgotten": 13,
   "left-with-ranges": 22,
-  "missing-disks-uncounted": 8,
+  "missing-disks-uncounted": 25,
   "removed-data-forgotten": 131,
   "snapshots-uncompared": 9,
   "stand-ins-promoted": 39,
