@@ -111,7 +111,7 @@ Deno.test("a plan that is cancelled is discarded on the server too", async () =>
   await model.commit();
   assert.equal(model.planned.value, null);
   assert.deepEqual(requests, [
-    "POST /api/clusters/a/nodes/n2/replace?plan=true",
+    "POST /api/clusters/a/nodes/n2/replace?plan=true&force=true",
     "DELETE /api/clusters/a/plans/n1-1-1",
   ]);
 });
