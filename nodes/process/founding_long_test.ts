@@ -110,11 +110,16 @@ test("a kill at each step of the founding leaves one cluster", async (nodes) => 
   await nodes.startAll(["n1"]);
   await Promise.all(["n2", "n3"].map((id) => nodes.running.get(id)!.says(READY)));
   await nodes.requireOneCluster();
-  // Only one follower has begun to write, and the founder has lost its disk.
+  deepEqual((await nodes.cluster("n1")).initialConfig, founded);
+  // Only one follower has begun to write, and the founder has lost its disk. This needs a founding
+  // of its own, because n3's lost disk would be a second one, and put all ranges in doubt.
+  await Promise.all(FOUNDERS.map((id) => nodes.wipe(id)));
+  await nodes.create();
+  const second = (await nodes.cluster("n1")).initialConfig;
   await Promise.all([nodes.wipe("n1"), cutAfter("n2", 2), cutAfter("n3", 0)]);
   await nodes.startAll();
   await nodes.requireOneCluster();
-  deepEqual((await nodes.cluster("n1")).initialConfig, founded);
+  deepEqual((await nodes.cluster("n1")).initialConfig, second);
 });
 
 test("founders on empty disks go back to the members that call them", async (nodes) => {
