@@ -28,7 +28,7 @@ export function isLastResort(origin: Origin): boolean {
  * each replica of a read all check. See "Ranges in doubt" in docs/design.md.
  */
 export function isInDoubt({ recovery: { doubts }, out }: NodeContext, key: string): boolean {
-  return doubts.areOpen && out.guard("read-in-doubt", doubts.covers(positionOf(key)));
+  return doubts.areOpen && out.guard("delete-in-doubt", doubts.covers(positionOf(key)));
 }
 
 /**

@@ -144,7 +144,7 @@ export const GUARDS = [
   /** Keeps the loss of a sloppy write from going unreported when its two disks share no range. */
   "member-unheard",
   /** Keeps a key on a missing disk from being called absent, or deleted without a context. */
-  "read-in-doubt",
+  "delete-in-doubt",
   /** Keeps a warning of data loss from ending while a returned disk has a write's only copy. */
   "not-handed-back",
   /** Keeps a backup from passing for a missing disk, which would end the warning of data loss. */

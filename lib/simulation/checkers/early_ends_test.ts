@@ -107,7 +107,7 @@ Deno.test("a doubt does not end before every owner has the writes of the returne
 Deno.test("a node that knows of a doubt takes no delete without a context", () => {
   const acts = [each("put", 500), each("delete-blind", 2_500)];
   assertFound(
-    without("read-in-doubt"),
+    without("delete-in-doubt"),
     /knew that its range was in doubt/,
     3,
     {},

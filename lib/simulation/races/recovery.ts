@@ -65,7 +65,7 @@ export const RECOVERY_RACES = {
    */
   "not-handed-back": {
     nodes: 3,
-    also: ["read-in-doubt"],
+    also: ["delete-in-doubt"],
     play(stage) {
       stage.putWithout(100, "n3");
       for (const node of ["n1", "n2"]) {
